@@ -5,6 +5,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/fiber/fiber.h"
+#include "nodes/storage/nameless.h"
 #include "nodes/storage/states.h"
 
 namespace plumbline::storage {
@@ -16,17 +17,7 @@ constexpr std::uint64_t kLockPageOffset = 1 << 30;
 constexpr std::size_t kDatabaseHeaderBytes = 100;
 // A file with this suffix exists while the database may have pages of two checkpoints.
 constexpr const char* kChangingSuffix = "-changing";
-
-Result<std::unique_ptr<File>> create_without_name(Disk& disk, const std::string& path) {
-  auto file = disk.open(Yield::never(), path, OpenMode::kCreate);
-  // A crash may have left the name.
-  if (!file && file.error().code == Errc::kExists) {
-    file = disk.open(Yield::never(), path, OpenMode::kWrite);
-  }
-  if (!file) return file;
-  if (const Status removed = disk.remove(Yield::never(), path); !removed) return removed.error();
-  return file;
-}
+constexpr const char* kOldPagesSuffix = "-old";
 
 }  // namespace
 
@@ -67,6 +58,11 @@ Status SqliteFile::sync() {
 }
 
 Result<std::uint64_t> SqliteFile::size() { return file_->size(Yield::never()); }
+
+PageFile::PageFile(Disk& disk, std::string path, std::unique_ptr<File> file)
+    : SqliteFile(disk, std::move(path), std::move(file)) {
+  remove_left_name(disk_, path_ + kOldPagesSuffix);
+}
 
 // An outdated page is read as zeros. It then fails its check wherever it is used, also in an image.
 Result<std::size_t> PageFile::read_latest(std::uint64_t offset, std::span<char> pages) {
@@ -150,7 +146,7 @@ Status PageFile::write(std::uint64_t offset, BytesView bytes) {
 Status PageFile::keep_page(Image& image, std::uint64_t offset) {
   if (offset >= image.bytes || image.places.contains(offset)) return {};
   if (!image.old_pages) {
-    auto file = create_without_name(disk_, path_ + "-old");
+    auto file = create_without_name(disk_, path_ + kOldPagesSuffix);
     if (!file) return file.error();
     image.old_pages = std::move(*file);
   }

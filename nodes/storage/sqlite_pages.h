@@ -66,7 +66,7 @@ class PageFile final : public SqliteFile {
     std::map<std::uint64_t, std::uint64_t> places;  // in old_pages, by offset in the database
   };
 
-  using SqliteFile::SqliteFile;
+  PageFile(Disk& disk, std::string path, std::unique_ptr<File> file);
   // Call it before the first read. See StoredHashes::load().
   Status load_hashes(bool is_foreign) { return hashes_.load(*this, is_foreign); }
   Result<std::size_t> read(std::uint64_t offset, std::span<char> into) override;

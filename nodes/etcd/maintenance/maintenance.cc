@@ -15,6 +15,7 @@
 #include "nodes/etcd/response.h"
 #include "nodes/etcd/snapshot/export.h"
 #include "nodes/raft/membership.h"
+#include "nodes/storage/nameless.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -32,6 +33,8 @@ constexpr Duration kStatusWaitsForReplay = seconds(1);
 constexpr Duration kStatusWaitsForSize = milliseconds(100);
 constexpr Duration kLookAtDefragmentEvery = milliseconds(50);
 
+std::string sorting_path(std::size_t place) { return "sorting-" + std::to_string(place); }
+
 }  // namespace
 
 Maintenance::Maintenance(World& world, replica::Group& group, LiveState& live, Executor& executor,
@@ -45,6 +48,8 @@ Maintenance::Maintenance(World& world, replica::Group& group, LiveState& live, E
       compactor_(world, group, executor, options),
       sweeper_(world, group, live, executor, &space_),
       comparison_(world, group, live, executor, server, options) {
+  for (std::size_t place = 0; place < kSnapshotsMax; ++place)
+    storage::remove_left_name(world.disk, sorting_path(place));
   const auto add = [&](const std::string& name, auto answer) {
     server.add("/etcdserverpb.Maintenance/" + name,
                [this, answer](Yield& yield, http2::ServerCall call) {
@@ -181,9 +186,8 @@ GrpcStatus Maintenance::answer_snapshot(Yield& yield, http2::ServerCall& call) {
   // The guard has waited until this member had applied all acknowledged writes.
   storage::Engine* const engine = machine().engine();
   if (engine == nullptr) return {GrpcCode::kUnimplemented, "this member has no storage engine"};
-  const auto file =
-      export_records(yield, world_, engine->snapshot(storage::ReadFrom::kDisk),
-                     "sorting-" + std::to_string(place->number), [&] { return !call.over(); });
+  const auto file = export_records(yield, world_, engine->snapshot(storage::ReadFrom::kDisk),
+                                   sorting_path(place->number), [&] { return !call.over(); });
   const Status sent = file ? send_backup(yield, world_, **file, call, *place) : file.error();
   if (sent) return {};
   if (sent.error().code == Errc::kCorrupt) return unreadable(sent.error());

@@ -5,6 +5,7 @@
 #include "nodes/base/crc32c.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/fiber/fiber.h"
+#include "nodes/storage/nameless.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -38,11 +39,10 @@ void Sorter::end_run() {
 }
 
 Status Sorter::open_file() {
-  static_cast<void>(disk_.remove(Yield::never(), path_));  // a crash may have left it
-  auto file = disk_.open(Yield::never(), path_, OpenMode::kCreate);
+  auto file = storage::create_without_name(disk_, path_);
   if (!file) return file.error();
   file_ = std::move(*file);
-  return disk_.remove(Yield::never(), path_);
+  return {};
 }
 
 Status Sorter::move_to_file(Block& block) {

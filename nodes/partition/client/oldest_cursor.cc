@@ -97,8 +97,11 @@ class Rewinder {
     }
     const auto is_unwound = [this](const mkv::BinlogPlace& child) {
       const auto own = tracks_.find(child.start());
-      return own == tracks_.end() || (own->second.lane.next().partition() == child.partition() &&
-                                      own->second.lane.next().position() == 1);
+      if (own == tracks_.end()) return true;
+      // After a reset or a promotion, the child has another binlog.
+      const mkv::BinlogPlace& next = own->second.lane.next();
+      return next.partition() == child.partition() && next.birth() == child.birth() &&
+             next.position() == 1;
     };
     if (!std::all_of(turn.children().begin(), turn.children().end(), is_unwound)) return {};
     for (const mkv::BinlogPlace& child : turn.children()) tracks_.erase(child.start());

@@ -120,8 +120,8 @@ class RangeFollower final : public ChoosingLoop {
   void resume() {
     for (const std::string& line : output_) {
       if (const Status taken = partition::resume_after(follower_, line); !taken)
-        audit_of(context_)->fail("the binlog has no gap",
-                                 "a reader cannot resume: " + taken.error().detail);
+        audit_of(context_)->fail("the binlog has no gap", "a reader cannot resume after " + line +
+                                                              ": " + taken.error().detail);
     }
   }
 

@@ -18,7 +18,6 @@ namespace {
 
 const trace::Probe kExported{"partition.exported", trace::Probe::Need::kOptional};
 
-// The next snapshot removes what a crash has left here.
 constexpr const char* kPartialFolder = "exports.partial";
 constexpr std::size_t kExportsMax = 16;
 constexpr std::size_t kExportedAtOnce = 256;  // rows
@@ -35,6 +34,15 @@ std::string export_path(const std::string& name) {
 }
 
 }  // namespace
+
+// A crash may have left a part of a snapshot, which can be as large as its partition.
+Exporter::Exporter(Context& context, Reads& reads) : context_(context), reads_(reads) {
+  if (!context.world.disk.list(Yield::never(), kPartialFolder)) return;
+  context.world.tasks.spawn("export", [this](Yield& yield) {
+    const fiber::Lock lock(writing_, yield);
+    static_cast<void>(storage::remove_folder(yield, context_.world.disk, kPartialFolder));
+  });
+}
 
 mkv::Reply Exporter::begin(Yield& yield, GroupId group, const std::string& name, Instant deadline) {
   // A transaction that has its locks now may have been acknowledged. Later ones need no wait.

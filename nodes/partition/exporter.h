@@ -13,7 +13,7 @@ namespace plumbline::partition {
 // written in another folder, synced, and then renamed into kExportsFolder.
 class Exporter {
  public:
-  Exporter(Context& context, Reads& reads) : context_(context), reads_(reads) {}
+  Exporter(Context& context, Reads& reads);
 
   // Returns when the content is fixed.
   mkv::Reply begin(Yield& yield, GroupId group, const std::string& name, Instant deadline);

@@ -89,7 +89,6 @@ class NodeLog {
   Status wait_for_space(Yield& yield);
   Status keep_reserve(Yield& yield);
   Status free_space(Yield& yield);
-
   std::uint64_t reserve_bytes();
   void accept_no_writes();
 

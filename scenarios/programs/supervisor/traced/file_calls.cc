@@ -7,12 +7,11 @@
 #include <utility>
 
 #include "scenarios/programs/supervisor/traced/calls.h"
+#include "scenarios/programs/supervisor/traced/linux_numbers.h"
 #include "scenarios/programs/supervisor/traced/transfer.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
-
-constexpr long kCloseRange = 436;  // older headers lack its name
 
 // The call for the next buffer after `done` bytes, if there is one.
 std::optional<Call> rest_of(const Transfer& transfer, Word done) {

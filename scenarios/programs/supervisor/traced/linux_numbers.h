@@ -5,7 +5,11 @@ namespace plumbline::programs::supervisor {
 // The archive's old headers lack these. They are the same on x86-64 and arm64.
 constexpr long kPidfdOpen = 434;
 constexpr long kClone3 = 435;
+constexpr long kCloseRange = 436;
 constexpr long kPidfdGetfd = 438;
+constexpr long kFaccessat2 = 439;
+constexpr long kEpollPwait2 = 441;
+constexpr long kMountSetattr = 442;
 constexpr int kIpv6MulticastAll = 29;
 
 }  // namespace plumbline::programs::supervisor

@@ -19,6 +19,7 @@
 #include "scenarios/programs/supervisor/host_protocol.h"
 #include "scenarios/programs/supervisor/lines.h"
 #include "scenarios/programs/supervisor/machine_probe.h"
+#include "scenarios/programs/supervisor/traced/linux_numbers.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -27,7 +28,6 @@ namespace fs = std::filesystem;
 
 constexpr int kOfHost = CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC;
 // Of mount_setattr; older headers lack these names.
-constexpr long kMountSetattr = 442;
 constexpr int kRecursive = 0x8000;
 constexpr std::uint64_t kReadOnly = 1;
 constexpr std::uint64_t kNoDevices = 4;

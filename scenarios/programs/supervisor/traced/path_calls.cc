@@ -13,11 +13,10 @@
 
 #include "nodes/base/parse_number.h"
 #include "scenarios/programs/supervisor/traced/calls.h"
+#include "scenarios/programs/supervisor/traced/linux_numbers.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
-
-constexpr long kFaccessat2 = 439;  // older headers lack its name
 
 struct Path {
   std::string given;

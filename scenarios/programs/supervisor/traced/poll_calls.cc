@@ -8,11 +8,11 @@
 
 #include "scenarios/programs/supervisor/traced/calls.h"
 #include "scenarios/programs/supervisor/traced/host.h"
+#include "scenarios/programs/supervisor/traced/linux_numbers.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
 
-constexpr long kEpollPwait2 = 441;  // older headers lack its name
 constexpr int kEventsMax = 4096;
 
 bool is_epoll(const Call& call) {

@@ -14,9 +14,9 @@ const trace::Probe kCompacts{"raft.log_compacted", trace::Probe::Need::kOptional
 
 }  // namespace
 
-// Thesis 5.1. Some entries stay behind the snapshot, for followers that lag less than that. Those
-// that are not durable yet go too: their batches precede the base, and a full disk may never have
-// space for them.
+// Thesis 5.1. The log keeps its last entries before the snapshot, for followers that lag a little.
+// Earlier entries are dropped even if they are not durable yet: their batches precede the base, and
+// a full disk may never have space for them.
 void Raft::snapshot_taken(Step& s, const SnapshotTaken& taken) {
   const SnapshotMeta& meta = taken.meta;
   const LogIndex known = volatile_.snapshot.index;

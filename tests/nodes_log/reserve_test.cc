@@ -150,27 +150,11 @@ TEST(LogReserve, ABaseIsWrittenBeforeWhatWaitsForIt) {
 }
 
 // A leader's snapshot replaces what waits: that would take the room which its base is to make.
-TEST(LogReserve, WhatALaterBaseReplacesIsNotWrittenBeforeIt) {
-  MemoryDisk disk;
-  Records replayed;
-  Written written;
-  const auto log = must_open(disk, replayed);
-  ASSERT_TRUE(write_batches(*log, {{hard_state(3, 1, 0), entry(1, 900), entry(2, 900)}}, written));
-  disk.fail_allocations = true;
-  const Records waiting = {entry(3, 6000), hard_state(9, 2, 0), entry(4, 6000), base(50, false)};
-  ASSERT_FALSE(write_batches(*log, {waiting}, written));
-  disk.fail_allocations = false;
-  // Room for little.
-  ASSERT_TRUE(log->release(now()));
-  ASSERT_TRUE(log->flush(now()));
-  must_open(disk, replayed);
-  EXPECT_EQ(replayed, outcome(written.appended));
-}
-
 // A node's own snapshot can be ahead of its log, if its state is in memory and its disk is slow.
-TEST(LogReserve, EntriesThatABaseCoversAreNotWrittenBeforeIt) {
+TEST(LogReserve, WhatALaterBaseReplacesOrCoversIsNotWrittenBeforeIt) {
   const Records synced = {hard_state(3, 1, 0), entry(1, 900), entry(2, 900)};
   const std::vector<Records> cases = {
+      {entry(3, 6000), hard_state(9, 2, 0), entry(4, 6000), base(50, false)},
       {entry(3, 6000), entry(4, 6000), base(4)},
       {entry(3, 6000), entry(1, 20, 2), base(1), entry(2, 30), base(2)},
       {entry(3, 6000), entry(4, 6000), hard_state(9, 2, 0), entry(5, 30), base(3), base(4)},

@@ -103,7 +103,7 @@ bool Group::receive(NodeId from, PeerMessage&& got) {
   if (got.identity && !*got.identity) identity_.unaware[sender] = leading_;
   if (auto* const message = std::get_if<raft::Message>(&got.message)) {
     log_.note_peer(from, got.disk_full);
-    if (log_.is_full() && !message->entries.empty()) {
+    if ((log_.is_full() || backlog_exceeds_space()) && !message->entries.empty()) {
       // A machine in memory applies entries that are not durable here, so reads gain from more.
       const std::uint64_t segment = options_.log.segment_bytes;
       const auto lot = std::max<std::uint64_t>(options_.raft.inflight_bytes_max, 2 * segment);

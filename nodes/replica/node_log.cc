@@ -22,6 +22,8 @@ constexpr Duration kAskForSpaceEvery = milliseconds(100);
 // Deletes are accepted while this part of the reserve is free.
 constexpr std::uint64_t kReservePerDeletes = 4;
 constexpr std::uint64_t kRemovedPerFlush = 2;
+// A new entry takes space in the log, whose segments may be half empty, and then in the state.
+constexpr std::uint64_t kSpacePerByte = 3;
 
 // The log does not know that there may be no other member.
 Error with_advice(Error error) {
@@ -81,7 +83,14 @@ void NodeLog::append(const log::Record& record) {
   if (record.doubt_until) doubt_appended_ = true;
   appended_ = true;
   if (backlog_bytes_ != 0) backlog_bytes_ += record.payload.size();
+  room_ -= std::min<std::uint64_t>(room_, record.payload.size());
   log_->append(record);
+}
+
+// The mark allows for one segment of new entries, but many more can pile up during a slow flush.
+// None of their space is free again before all of them are in the log and in the state.
+bool NodeLog::backlog_exceeds_space() const {
+  return room_ == 0 && bytes_buffered() > options_.segment_bytes;
 }
 
 void NodeLog::want_space() {
@@ -182,6 +191,10 @@ Status NodeLog::keep_reserve(Yield& yield) {
   }
   const bool is_first = std::exchange(segments_at_reserve_, segments) == UINT64_MAX;
   has_some_space_ = false;
+  if (is_on_disk()) {
+    const std::uint64_t fitting = world_.disk.free_bytes(yield) / kSpacePerByte;
+    room_ = fitting - std::min(fitting, bytes_buffered());
+  }
   if (is_on_disk() && (is_first || full_)) {
     Status spare = log::keep_spare(yield, world_.disk, directory_, options_.segment_bytes);
     if (!spare) return spare;

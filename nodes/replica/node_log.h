@@ -73,6 +73,8 @@ class NodeLog {
   bool waits_for_space() const { return log_->is_full(); }
   // The buffered bytes. While a flush waits for space, also those that it has written since.
   std::uint64_t backlog_bytes() const { return std::max(backlog_bytes_, bytes_buffered()); }
+  // Further entries must wait until the buffered ones are written.
+  bool backlog_exceeds_space() const;
   // A log on the disk; otherwise one in memory, for tests.
   bool is_on_disk() const { return !options_.in_memory; }
   std::uint64_t bytes() const { return log_ ? log_->counters().bytes_on_disk : 0; }
@@ -108,6 +110,9 @@ class NodeLog {
   bool space_wanted_ = false;
   Instant ask_for_space_at_;
   std::uint64_t backlog_bytes_ = 0;
+  // The bytes of further entries that fit beside the reserve, by its last check.
+  std::uint64_t room_ = UINT64_MAX;
+
   // Segments that had been created when the reserve was last checked.
   std::uint64_t segments_at_reserve_ = UINT64_MAX;
 };

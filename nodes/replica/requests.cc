@@ -66,7 +66,8 @@ Reply Requests::refused(raft::Refusal why) const {
 // is full. But a slow disk must not hold up fast followers, so a lot may wait.
 bool Requests::disk_is_behind() const {
   const std::uint64_t lot = 2 * options_.log.segment_bytes;
-  return log_.bytes_buffered() > std::max(options_.raft.uncommitted_bytes_max, lot);
+  return log_.bytes_buffered() > std::max(options_.raft.uncommitted_bytes_max, lot) ||
+         log_.backlog_exceeds_space();
 }
 
 // Entries that are committed and not on this disk are on a quorum of the others. Otherwise the

@@ -58,7 +58,7 @@ bool may_fill_queue(const Refused& refused) {
 
 bool may_fill_log(const Refused& refused) {
   const Scenario& drawn = refused.cluster.scenario();
-  return may_fill_queue(refused) || drawn.option("entry_bits") < 20 ||
+  return refused.had(kHasBacklog) || may_fill_queue(refused) || drawn.option("entry_bits") < 20 ||
          drawn.cluster.open_proposals_max != ClusterSpec().open_proposals_max ||
          drawn.cluster.uncommitted_bytes != ClusterSpec().uncommitted_bytes;
 }

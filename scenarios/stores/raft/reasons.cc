@@ -57,7 +57,9 @@ void observe_replica(const SimCluster& cluster, NodeId node, Facts& facts) {
   facts.term = core.term().value;
   facts.members = core.configuration_index().value;
   if (group.lacks_space()) facts.flags |= kLacksSpace;
+  if (group.backlog_exceeds_space()) facts.flags |= kHasBacklog;
   if (group.identity()) facts.flags |= kHasIdentity;
+
   if (raft::is_voter(core.configuration(), core.self())) facts.flags |= kIsVoter;
   if ((facts.flags & kIsVoter) != 0 || !raft::was_removed(core)) facts.leader = group.leader_node();
   if (core.leading() != nullptr) observe_leader(cluster, group, facts);

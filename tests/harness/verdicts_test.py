@@ -43,10 +43,13 @@ def find_surprise(kind, bug, seed=1, seconds=4):
         place.environment["BUG"] = bug
         # Nothing later hides what a register has lost.
         at = 3.5 if (kind, bug) in (("register", "loses-tail"), ("register", "forgets")) else 1.5
-        strikes = fault("power-loss-all", at, nodes=())
+        faults = [fault("power-loss-all", at, nodes=())]
         if bug == "fails-over":
-            strikes = fault("partition", 1, 2, await_failover_ms=120_000)
-        scenario = write_scenario(place, seconds, [strikes], 20_000 if words else 90_000,
+            faults = [fault("partition", 1, 2, await_failover_ms=120_000)]
+        # Transfers with unknown outcomes can explain as much as a few repeated ones.
+        if (kind, bug) == ("bank", "repeats"):
+            faults = []
+        scenario = write_scenario(place, seconds, faults, 20_000 if words else 90_000,
                                   workloads=[workload(kind, think_ms=[0, 30])])
         ran = place.plumbline("real", f"--server={TOY}/server.sh", scenario, f"--seed={seed}")
         is_short = bug == "diverges" and count_answers_after_fault(place) < ANSWERS_MIN

@@ -132,6 +132,7 @@ Status NodeLog::flush(Yield& yield) {
   const std::uint64_t created = segments_created();
   bool base = std::exchange(base_written_, false);
   Status done = log_->flush(yield);
+  if (!done && base) base_written_ = true;  // it may lie behind the entries that found no space
   while (!done && log_->is_full()) {
     backlog_bytes_ = backlog_bytes();
     if (const Status waited = wait_for_space(yield); !waited) return waited;
@@ -158,7 +159,8 @@ Status NodeLog::flush(Yield& yield) {
 }
 
 // The log writes nothing while a snapshot is written: it would take the space that was given up for
-// that. Meanwhile reads are served, and a leader's messages are received.
+// that. Meanwhile reads are served, and a leader's messages are received. But each base gets one
+// attempt, because the snapshot may need the space that it frees.
 Status NodeLog::wait_for_space(Yield& yield) {
   if (const Status freed = free_space(yield); !freed) return freed;
   const Result<std::uint64_t> removed = log_->compact(yield);
@@ -166,7 +168,7 @@ Status NodeLog::wait_for_space(Yield& yield) {
   if (*removed > 0) return {};
   do {
     world_.tasks.sleep_until(yield, world_.clock.now() + kAskForSpaceEvery);
-  } while (ports_.is_shortening());
+  } while (ports_.is_shortening() && !base_written_);
   return {};
 }
 

@@ -34,7 +34,10 @@ class PermissionsClient final : public RefereedLoop {
       case 3: return use_frames(yield);
       case 4: return use_dkv(yield);
       // The rights may change between the beginning of a call and its request.
-      case 5: return stream(server(), {any_request()}, up_to(seconds(1)), token_);
+      case 5: {
+        const Request request = any_request();
+        return stream(server(), {request}, up_to(seconds(1)), token_);
+      }
       case 6: return ask_all(one_in(2) ? about_store() : filled<pb::RangeRequest>("Range"), token_);
       case 7:
         ask(yield, grant(pick(kSharedLeases), 3), referee_.root_token());
@@ -50,7 +53,10 @@ class PermissionsClient final : public RefereedLoop {
       case 2: return filled<pb::PutRequest>("Put");
       case 3: return filled<pb::DeleteRangeRequest>("DeleteRange");
       case 4: return about_lease("LeaseRevoke", draw_lease());
-      case 5: return about_lease("LeaseTimeToLive", draw_lease(), !one_in(4));
+      case 5: {
+        const std::int64_t lease = draw_lease();
+        return about_lease("LeaseTimeToLive", lease, !one_in(4));
+      }
       case 6:
       case 7: return about_store();
       default: return filled<pb::TxnRequest>("Txn");

@@ -63,19 +63,25 @@ void Hints::count_stored(Yield& yield) {
 
 void Hints::store_overdue(Yield& yield) {
   const Instant now = world_.clock.now();
-  std::vector<Row> rows;
-  while (!expected_.empty() && expected_.begin()->second.due <= now) {
-    const auto first = expected_.extract(expected_.begin());
-    const auto [call, owner] = first.key();
-    if (local_.is_full()) {  // repair brings the write to its owner
-      bytes_ -= first.mapped().entry.size();
-      continue;
+  const auto has_overdue = [&] {
+    return !expected_.empty() && expected_.begin()->second.due <= now;
+  };
+  while (has_overdue()) {
+    std::vector<Row> rows;
+    for (std::size_t bytes = 0; has_overdue() && bytes < local_.part_bytes();) {
+      const auto first = expected_.extract(expected_.begin());
+      const auto [call, owner] = first.key();
+      if (local_.is_full()) {  // repair brings the write to its owner
+        bytes_ -= first.mapped().entry.size();
+        continue;
+      }
+      bytes += first.mapped().entry.size();
+      rows.push_back({hint_prefix(owner) + hex16(call), std::move(first.mapped().entry)});
+      owners_.insert(owner);
     }
-    rows.push_back({hint_prefix(owner) + hex16(call), std::move(first.mapped().entry)});
-    owners_.insert(owner);
+    if (!rows.empty()) marks::begin_job("to store hints", why::kUnconfirmed);
+    local_.write(yield, rows);
   }
-  if (!rows.empty()) marks::begin_job("to store hints", why::kUnconfirmed);
-  local_.write(yield, rows);
 }
 
 // A hint that its owner refuses is too old, or its key has moved. It is removed as well.

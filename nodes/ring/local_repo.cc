@@ -183,9 +183,16 @@ void LocalKVRepo::run(Yield& yield) {
 void LocalKVRepo::store(Yield& yield, std::vector<Job> jobs) {
   std::map<Bytes, Edit> edits;
   std::vector<bool> stored;
+  std::size_t bytes = 0;  // of the values since the last commit
   for (const Job& job : jobs) {
     bool all = true;
     for (const Entry& entry : job.entries) {
+      if (bytes >= part_bytes()) {
+        commit(yield, edits);
+        edits.clear();
+        bytes = 0;
+      }
+      if (entry.copy.value) bytes += entry.copy.value->size();
       // The view may have changed while the job waited. A new owner may have copied the range
       // since, and would lack a write that is acknowledged under the former view.
       all = job.stamp == stamp_ && admit(yield, entry, job.origin, edits) && all;

@@ -74,6 +74,9 @@ class LocalKVRepo {
   bool is_trusted() const { return is_trusted_; }
   void set_trusted(bool is_trusted);
   bool is_full() const { return storage_.is_full(); }
+  // New values are written in parts of about this size, because only a write notices a full disk.
+  // A larger one could use up the reserve, and then hold up all others for good.
+  std::size_t part_bytes() const { return storage_.spare_bytes(); }
   // Further copies are refused.
   bool has_long_queue() const { return waiting_bytes_.used() > options_.waiting_bytes_max; }
   // `listener` is called when the stamp has changed, or when the digests have become complete

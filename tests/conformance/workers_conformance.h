@@ -50,13 +50,16 @@ TYPED_TEST_P(WorkersConformance, OtherTasksRunWhileAFiberWaitsForItsCall) {
 }
 
 TYPED_TEST_P(WorkersConformance, PostedJobsRunLater) {
-  this->world_.spawn(0, [](Yield& yield, World& world) {
+  std::atomic<int> ended = 0;
+  this->world_.spawn(0, [&](Yield& yield, World& world) {
     for (const char* name : {"a", "b", "c"}) {
-      world.workers.post(nullptr, [&world, name] { TestFixture::write_file(world.disk, name); });
+      world.workers.post(nullptr, [&world, &ended, name] {
+        TestFixture::write_file(world.disk, name);
+        ++ended;
+      });
     }
-    while (world.disk.list(yield, "")->size() < 3) {
-      world.tasks.sleep_until(yield, world.clock.now() + milliseconds(1));
-    }
+    while (ended < 3) world.tasks.sleep_until(yield, world.clock.now() + milliseconds(1));
+    EXPECT_EQ(world.disk.list(yield, "")->size(), 3U);
   });
   ASSERT_TRUE(this->world_.run());
 }

@@ -61,6 +61,11 @@ struct Member {
 
   Yield& yield;
   real::Meters meters;
+  // The machine leaves a job that uses the disk of the meters.
+  struct Drain {
+    Member& member;
+    ~Drain() { member.wait(); }
+  } drain{*this};
   std::shared_ptr<LiveState> live;
   DiskMachine machine;
   LogIndex index;

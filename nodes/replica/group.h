@@ -102,7 +102,6 @@ class Group {
   void renew_snapshot() { snapshots_.renew(); }
   bool disk_is_full() const { return log_.is_full(); }
   bool backlog_exceeds_space() const { return log_.backlog_exceeds_space(); }
-
   // Writes that add data are refused: this disk is full, or it leads and no quorum has space.
   bool lacks_space() const { return log_.is_full() || requests_.needs_full_follower(); }
   // Gives up the reserve for a moment, for work that frees space.

@@ -112,7 +112,6 @@ class NodeLog {
   std::uint64_t backlog_bytes_ = 0;
   // The bytes of further entries that fit beside the reserve, by its last check.
   std::uint64_t room_ = UINT64_MAX;
-
   // Segments that had been created when the reserve was last checked.
   std::uint64_t segments_at_reserve_ = UINT64_MAX;
 };

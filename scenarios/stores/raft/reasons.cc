@@ -59,7 +59,6 @@ void observe_replica(const SimCluster& cluster, NodeId node, Facts& facts) {
   if (group.lacks_space()) facts.flags |= kLacksSpace;
   if (group.backlog_exceeds_space()) facts.flags |= kHasBacklog;
   if (group.identity()) facts.flags |= kHasIdentity;
-
   if (raft::is_voter(core.configuration(), core.self())) facts.flags |= kIsVoter;
   if ((facts.flags & kIsVoter) != 0 || !raft::was_removed(core)) facts.leader = group.leader_node();
   if (core.leading() != nullptr) observe_leader(cluster, group, facts);

@@ -80,7 +80,8 @@ class Tree(unittest.TestCase):
         calls = "".join(f'  if (!plumbline::plants::select("{plant}")) return 1;\n  std::printf("%d ", {function});\n'
                         for plant in plants)
         # Beside the sources an #include in quotes would find the original.
-        self.source("caller/main.cc", '#include <cstdio>\n#include "a.h"\nint main() {\n' + calls + "}\n")
+        includes = f'#include <cstdio>\n#include "a.h"\n#include "{weave.HEADER}"\n'
+        self.source("caller/main.cc", includes + "int main() {\n" + calls + "}\n")
         program = self.root / "program"
         compiler = os.environ.get("CXX", "c++")
         subprocess.run([compiler, "-std=c++20", "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-I", self.root / "woven",
@@ -166,6 +167,14 @@ class Files(Tree):
         (self.plants / "A-2.plant").unlink()
         self.woven("x/a.h")
         self.assertFalse((self.root / "woven/x/b.h").exists())
+
+    def test_a_new_plant_changes_nothing_that_the_other_woven_sources_include(self):
+        self.source("a.h", "int a = 1;\n")
+        self.source("b.h", "int b = 1;\n")
+        self.plant("A-2", edit("a.h", "expression", "1", "2"))
+        before = [self.woven(file) for file in ["a.h", *re.findall('#include "(.*)"', self.woven("a.h"))]]
+        self.plant("A-1", edit("b.h", "expression", "1", "2"))
+        self.assertEqual([self.woven(file) for file in ("a.h", weave.SWITCH)], before)
 
     def test_line_breaks_and_spaces_do_not_count_but_words_do(self):
         self.source("a.h", "int next_a = f(1,\n             2);\nint a = f( 3 ,4 );\n")

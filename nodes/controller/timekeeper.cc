@@ -32,9 +32,9 @@ Timekeeper::Timekeeper(World& world, replica::Group& group, forward::Executor& e
   world.tasks.spawn("controller.tick", [this](Yield& yield) {
     for (;;) {
       world_.tasks.sleep_until(yield, world_.clock.now() + kLookEvery);
-      drops_history_ = drops_history_ && group_.lacks_space() && executor_.leads();
-      // One step at a time, so that it ends as soon as the disk has space.
-      if (drops_history_ && live_.summary().oldest_change) tick_if_due(yield, Duration());
+      wants_space_ = wants_space_ && group_.reach_of_full_members().has_value();
+      if (drops_history() && live_.summary().oldest_change)
+        dropped_at_ = std::max(dropped_at_, tick_if_due(yield, Duration()).index);
       while (executor_.leads() && has_work()) {
         if (tick_if_due(yield, Duration()).how != replica::Ended::kDone) break;
       }
@@ -67,6 +67,13 @@ bool Timekeeper::has_work() {
          published->second != executor_.own_addresses().for_clients;
 }
 
+// One step at a time, so that it ends as soon as the disks have space. A member that has used up
+// its reserve stores no further tick, and would not gain from one.
+bool Timekeeper::drops_history() const {
+  const std::optional<LogIndex> reach = group_.reach_of_full_members();
+  return wants_space_ && reach && *reach >= dropped_at_;
+}
+
 std::uint64_t Timekeeper::history_bytes() const {
   return static_cast<std::uint64_t>(machine_of(group_).history_bytes());
 }
@@ -74,7 +81,7 @@ std::uint64_t Timekeeper::history_bytes() const {
 // The limits of the history are in the command, so members with other options drop the same rows.
 Bytes Timekeeper::tick() const {
   std::uint64_t kept = options_.history_bytes;
-  if (drops_history_)
+  if (drops_history())
     kept = std::min(kept, std::max(history_bytes(), kDroppedBytes) - kDroppedBytes);
   return namespaces::encode({.kind = namespaces::Command::Kind::kTick,
                              .time = world_.clock.wall().ns / seconds(1).ns,
@@ -88,9 +95,9 @@ replica::Reply Timekeeper::tick_if_due(Yield& yield, Duration deadline) {
 
 std::optional<Blob> Timekeeper::prepare(BytesView command) {
   const Duration time = now();
-  if (group_.lacks_space() && !drops_history_) {
+  if (!wants_space_ && group_.reach_of_full_members()) {
     const auto decoded = namespaces::decode_command(command);
-    drops_history_ = decoded && namespaces::only_deletes(*decoded);
+    wants_space_ = decoded && namespaces::only_deletes(*decoded);
   }
   if (!command.starts_with(kIfDue)) return Blob(namespaces::with_clock(command, time));
   const auto deadline = parse_number<std::int64_t>(command.substr(1));

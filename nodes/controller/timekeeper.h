@@ -28,6 +28,7 @@ class Timekeeper {
   // REQUIRES for these: this member leads.
   Duration now();
   bool has_work();
+  bool drops_history() const;
   Bytes tick() const;
   std::uint64_t history_bytes() const;
 
@@ -37,8 +38,10 @@ class Timekeeper {
   const LiveState& live_;
   const Options& options_;
   lease::LogClock clock_;
-  // A client has deleted keys while the disk is full. Their values are now in the history.
-  bool drops_history_ = false;
+  // A client has deleted keys while a member's disk is full. Their values are now in the history.
+  bool wants_space_ = false;
+  // The last tick that has dropped history for that reason.
+  LogIndex dropped_at_;
 };
 
 }  // namespace plumbline::controller

@@ -104,6 +104,9 @@ class Group {
   bool backlog_exceeds_space() const { return log_.backlog_exceeds_space(); }
   // Writes that add data are refused: this disk is full, or it leads and no quorum has space.
   bool lacks_space() const { return log_.is_full() || requests_.needs_full_follower(); }
+  std::optional<LogIndex> reach_of_full_members() const {
+    return requests_.reach_of_full_members();
+  }
   // Gives up the reserve for a moment, for work that frees space.
   void want_space() { log_.want_space(); }
   LogIndex applied() const { return applied_; }

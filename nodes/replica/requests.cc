@@ -104,6 +104,17 @@ void Requests::leadership_changed() {
     make_way_again_at_ = world_.clock.now() + options_.raft.election_timeout * kMakeWayEvery;
 }
 
+std::optional<LogIndex> Requests::reach_of_full_members() const {
+  if (group_.core() == nullptr || core().leading() == nullptr) return std::nullopt;
+  std::optional<LogIndex> reach;
+  if (log_.is_full()) reach = core().durable_index();
+  for (const raft::Progress& peer : core().leading()->peers) {
+    if (!peer.silent && log_.is_peer_full(raft::node_of(core().configuration(), peer.id)))
+      reach = std::max(reach.value_or(LogIndex()), peer.match);
+  }
+  return reach;
+}
+
 bool Requests::needs_full_follower() const {
   if (!log_.has_full_peer() || group_.core() == nullptr || core().leading() == nullptr)
     return false;

@@ -62,6 +62,9 @@ class Requests {
   // It leads, and can commit only with a follower whose disk is full. New data would use up that
   // follower's reserve, and then the group could commit neither deletes nor changes of members.
   bool needs_full_follower() const;
+  // The last entry that some member with a full disk has stored. None: no member that answers is
+  // full, or this one does not lead.
+  std::optional<LogIndex> reach_of_full_members() const;
 
   std::size_t waiting_commands() const { return proposals_.size(); }
   std::size_t waiting_reads() const { return reads_.size() + reads_at_index_.size(); }

@@ -80,12 +80,16 @@ class RaftProcess final : public Process, private startup::Host {
   }
 
   // A list keeps the address of a machine that was given to another cluster. With the commands of
-  // 0.4.0, that is safe only for a node with data.
+  // 0.4.0, that is safe only for a node with data. If no other machine is left, it keeps theirs
+  // too: a list with only the other cluster would tell an empty node to join that.
   std::vector<Address> contacts() const {
-    const bool is_outdated = !is_init() && (unit().no_bootstrap || owner().node);
+    const bool is_outdated = !is_init() && (unit().no_bootstrap || owner().node) &&
+                             std::ranges::any_of(site_.machines, &Machine::is_staging);
+    const bool is_last = site_.in_service().size() == 1;
     std::vector<Address> servers;
     for (const Machine& one : site_.machines) {
-      if (one.is_in_service || (one.is_staging && is_outdated)) servers.push_back(one.clients);
+      if (one.is_in_service || (is_outdated && (one.is_staging || (is_last && one.node))))
+        servers.push_back(one.clients);
     }
     if (servers.empty()) servers.push_back(machine().clients);
     return servers;

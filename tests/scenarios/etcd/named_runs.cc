@@ -43,7 +43,7 @@ Names scenario_files() {
   for (const auto& entry : std::filesystem::recursive_directory_iterator(kSuites)) {
     const std::string file = entry.path().lexically_relative(kSuites).string();
     if (file.ends_with(".json") && !file.starts_with("control/") && !file.starts_with("real/") &&
-        !file.starts_with("procedures/"))
+        !file.starts_with("procedures/") && !file.starts_with("full-disks/"))
       files.insert(file);
   }
   return files;

@@ -137,6 +137,10 @@ class Manual {
   Plan plan_;
 };
 
+void keep_flags(Plan& plan) {
+  std::erase_if(plan, [](const Step& one) { return one.kind == Kind::kDropFlags; });
+}
+
 // The same mistake is often made on all machines.
 void spoil_starts(Plan& plan, std::size_t from, bool spreads, bool Step::*slip, const Site& site) {
   for (std::size_t i = from; i < plan.size(); ++i) {
@@ -151,6 +155,17 @@ void spoil_starts(Plan& plan, std::size_t from, bool spreads, bool Step::*slip, 
 Plan draw_procedure(Site& site, const Draw& draw) { return Manual(site, draw).draw(); }
 
 Plan draw_incident(Site& site, const Draw& draw) { return Manual(site, draw).draw_incident(); }
+
+void restart_with_flags(Plan& plan) {
+  Plan restarts;
+  for (const Step& step : plan) {
+    if (step.kind != Kind::kDropFlags) continue;
+    for (const Kind kind : {Kind::kStop, Kind::kStart, Kind::kAwait})
+      restarts.push_back({kind, step.machine});
+  }
+  keep_flags(plan);
+  plan.insert(plan.end(), restarts.begin(), restarts.end());
+}
 
 void spoil(Plan& plan, Site& site, const Draw& draw) {
   if (plan.empty()) return;
@@ -172,9 +187,7 @@ void spoil(Plan& plan, Site& site, const Draw& draw) {
     case 3:
       if (step.kind <= Kind::kForce && step.machine != site.discovery) place->machine = any;
       break;
-    case 4:
-      std::erase_if(plan, [](const Step& one) { return one.kind == Kind::kDropFlags; });
-      break;
+    case 4: keep_flags(plan); break;
     case 5: spoil_starts(plan, at, draw(2) == 0, &Step::lacks_volume, site); break;
     case 6: spoil_starts(plan, at, draw(2) == 0, &Step::has_late_name, site); break;
     default: plan.insert(place, {Kind::kClone, any}); break;

@@ -50,6 +50,9 @@ Plan draw_procedure(Site& site, const Draw& draw);
 Plan draw_incident(Site& site, const Draw& draw);
 // Adds one slip. A slip knows the kinds of step, but nothing of the procedures.
 void spoil(Plan& plan, Site& site, const Draw& draw);
+// The flags for one occasion stay, and their nodes restart at the end. Few plans have such flags,
+// so spoil() alone would seldom lead to a start with them.
+void restart_with_flags(Plan& plan);
 
 std::string describe(const Step& step);
 

@@ -98,6 +98,8 @@ class Client final : public Node {
       if (!context_.random.enabled(key_for("op.enabled"))) continue;
       const bool has_incident = context_.random.below(key_for("procedures.incident"), 4) == 0;
       Plan plan = (has_incident ? draw_incident : draw_procedure)(console.site, any);
+      if (context_.random.below(key_for("procedures.restarts_with_flags"), 2) == 0)
+        restart_with_flags(plan);
       for (std::size_t slips = draw(4); slips > 0; --slips) spoil(plan, console.site, any);
       hands.carry_out(plan);
       goes_on = Advisee(console, hands).settle();

@@ -1,5 +1,6 @@
 #include "nodes/storage/sqlite_store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "nodes/base/marks.h"
@@ -13,6 +14,14 @@ namespace {
 constexpr std::size_t kCopiedAtOnce = 1 << 20;
 
 std::string database_in(const std::string& folder) { return folder + "/" + kSqliteDatabase; }
+
+// Zero after an error, which only makes the node keep more space free.
+std::uint64_t pages_of_log_file(Disk& disk, const std::string& database) {
+  const auto file = disk.open(Yield::never(), database + "-wal", OpenMode::kRead);
+  if (!file) return 0;
+  const Result<std::uint64_t> bytes = (*file)->size(Yield::never());
+  return bytes ? *bytes / kSqlitePageBytes : 0;
+}
 
 Status write_database(Yield& yield, Disk& disk, const std::string& path, machine::Snapshot& from) {
   const auto file = disk.open(yield, database_in(path), OpenMode::kCreate);
@@ -75,6 +84,7 @@ Result<std::shared_ptr<SqliteStore>> SqliteStore::open(World& world, const std::
   auto database = Sqlite::reopen(world, database_in(state_path(root, *state)));
   if (!database) return database.error();
   store->database_ = std::move(*database);
+  store->log_file_pages_ = pages_of_log_file(world.disk, store->database_->path());
   const Status cleaned = remove_others(Yield::never(), world.disk, root, *state, Others::kAll);
   if (!cleaned) return cleaned.error();
   return store;
@@ -139,6 +149,7 @@ Status SqliteStore::write(Yield& yield, const std::function<Status()>& call) {
   });
   free_pages_ = free_pages;
   sizes_ = {database_->page_count(), database_->log_pages()};
+  log_file_pages_ = std::max(log_file_pages_, sizes_.log_pages);
   return done;
 }
 

@@ -58,6 +58,8 @@ class SqliteStore : public std::enable_shared_from_this<SqliteStore> {
   const Sizes& sizes() const { return sizes_; }
   // Those of the pages that hold no data.
   std::uint64_t free_pages() const { return free_pages_; }
+  // The file of the log keeps its size at a checkpoint.
+  std::uint64_t log_file_pages() const { return log_file_pages_; }
 
  private:
   class Captured;
@@ -76,6 +78,7 @@ class SqliteStore : public std::enable_shared_from_this<SqliteStore> {
   std::unique_ptr<Sqlite> database_;
   Sizes sizes_;
   std::uint64_t free_pages_ = 0;
+  std::uint64_t log_file_pages_ = 0;
   fiber::Mutex writing_;
   std::array<Reader, kReaders> readers_;
   fiber::Channel<Reader*> idle_readers_;

@@ -249,12 +249,14 @@ Result<std::shared_ptr<machine::Capture>> WriteBehind::capture(Yield& yield) {
 }
 
 // A checkpoint adds each page of the log to the database, or keeps its old bytes for the capture
-// before. The log itself needs as much. The file never shrinks, so its free pages count as free
-// space. Otherwise no delete would end a lack of space.
+// before. The log itself needs as much. Neither file ever shrinks, so the space that the log has
+// counts as free, like the free pages of the database. Otherwise no delete would end a lack of
+// space.
 std::uint64_t WriteBehind::capture_bytes() const {
   const auto [pages, log_pages] = store_->sizes();
   const std::uint64_t changed = std::min(pages, std::max(log_pages, kLogPagesMax));
-  const std::uint64_t needed = 2 * changed - std::min(store_->free_pages(), 7 * changed / 4);
+  const std::uint64_t free = store_->free_pages() + std::min(store_->log_file_pages(), changed);
+  const std::uint64_t needed = 2 * changed - std::min(free, 7 * changed / 4);
   return needed * storage::kSqlitePageBytes + 2 * weight_;
 }
 

@@ -78,7 +78,7 @@ spec:
                   matchLabels: {app: plumbd}
       containers:
         - name: plumbd
-          image: plumbd:0.5.0  # built from packaging/Containerfile
+          image: plumbd:0.6.0  # built from packaging/Containerfile
           env:
             - name: POD
               valueFrom:

@@ -141,5 +141,9 @@ class Fourth(Third):
     commit = "3476e84"
 
 
+class Fifth(Third):
+    commit = "d93b3e23"
+
+
 if __name__ == "__main__":
     main("programs")

@@ -1,11 +1,15 @@
-"""A ledger and a run of `sim --bin` of 0.4.0 still work: testbed_test.py PROGRAMS.
+"""Ledgers and runs of earlier releases still work: testbed_test.py PROGRAMS.
 
-The archive has that release's examples/programs/node.py, and what this wrote, without its pages:
+Each archive has a program of that release's examples, and what a campaign wrote, without its pages.
+These were the commands of 0.4.0 and of 0.5.0:
 
     plumbline sim --bin ./node.py -w broadcast --seeds 1 --explain 0 --ledger ledger.db --out night
+    BUG=forgets FAILOVER_WITHIN=0 plumbline sim --server server.sh --workload set --nodes 1
+        --clients 1 --keys 1 --time 2 --faults kill --seeds 1 --ledger ledger.db --out night
 """
 
 import json
+import os
 import pathlib
 import shutil
 import sqlite3
@@ -17,23 +21,31 @@ from support import ROOT, given, main
 
 RUN = "night/runs/broadcast-0x1"
 IDENTITY = "program/violation/diverged/divergence"
+LACKS_HOSTS = subprocess.run(["unshare", "-Urnm", "true"], check=False).returncode != 0
 
 
-class Fourth(unittest.TestCase):
-    def setUp(self):
+class Campaign(unittest.TestCase):
+    def unpack(self, archive, identity):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        shutil.unpack_archive(ROOT / "tests/released/testdata/bin-3476e84.tar.gz", self.folder)
+        shutil.unpack_archive(ROOT / "tests/released/testdata" / archive, self.folder)
+        self.identity = identity
 
     def plumbline(self, line, code):
         done = subprocess.run([given.programs / "plumbline", *line.split()], cwd=self.folder,
+                              env={"PATH": f"/usr/bin:{os.environ['PATH']}"},
                               capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout
 
     def failure_in(self, out):
         (failure,) = json.loads((self.folder / out / "suite.json").read_bytes())["failures"]
-        self.assertEqual(failure["identity"], IDENTITY)
+        self.assertEqual(failure["identity"], self.identity)
         return failure
+
+
+class Fourth(Campaign):
+    def setUp(self):
+        self.unpack("bin-3476e84.tar.gz", IDENTITY)
 
     def test_the_run_is_reported_and_fails_again(self):
         """Its trace hash depends on the version of Python."""
@@ -64,6 +76,28 @@ class Fourth(unittest.TestCase):
         self.assertEqual((failure["status"], failure["last"]["commit"], len(failure["rates"])),
                          ("fixed before", "known", 6))
         self.assertIn("node.py", failure["saved_run"])
+
+
+class Fifth(Campaign):
+    RUN = "night/runs/server-set-0x1"
+
+    def setUp(self):
+        self.unpack("server-d93b3e23.tar.gz", "server/violation/set/lost-element")
+
+    def test_the_run_is_reported(self):
+        self.assertIn(self.identity, self.plumbline("report night --ledger ledger.db", code=1))
+        self.assertIn("4 of 11", (self.folder / self.RUN / "report.html").read_text("utf-8"))
+
+    @unittest.skipIf(LACKS_HOSTS, "this machine forbids user namespaces")
+    def test_the_run_fails_again_and_the_ledger_follows_it_to_its_fix(self):
+        self.assertIn("adds were lost", self.plumbline(f"replay {self.RUN}", code=1))
+        night = "sim night/server-set.json --seeds 1 --explain 0 --ledger ledger.db --out"
+        self.plumbline(f"{night} second", code=1)
+        self.assertEqual(self.failure_in("second")["status"], "known")
+        server = self.folder / "toy_server.py"
+        server.write_text(server.read_text("utf-8").replace('BUG == "forgets"', "False"), "utf-8")
+        self.plumbline(f"{night} third", code=0)
+        self.assertEqual(self.failure_in("third")["status"], "fixed")
 
 
 if __name__ == "__main__":

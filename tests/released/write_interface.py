@@ -21,6 +21,8 @@ def output_of(*words):
 def flags_of(programs, program, *command):
     """By command, the flags and variables that its help names. Subcommands are included."""
     text = output_of(programs / program, *command, "--help")
+    if "--help-all" in text:
+        text = output_of(programs / program, *command, "--help-all")
     names = re.findall(r"^ {2,4}(-[\w,-]+)", text, re.M) + re.findall(r"\(Env:(\w+)\)", text)
     found = {" ".join([program, *command]): ",".join(names).split(",")}
     for name in re.findall(r"^  (\w[\w-]*)", text.partition("\nSubcommands:\n")[2], re.M):

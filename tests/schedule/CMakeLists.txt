@@ -15,7 +15,7 @@ set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   testbed_explorer) # test_scenarios, testbed_daily
 set(tidy "tidy_(banned_calls|dependencies|requirements|style|wording)" test_plants)
 set(first test_.* unsent_requests nodes_storage_.* suite_.*
-  "released(_data_Fourth|_flags|_manual)?" operating_day)
+  "released(_data_Fifth|_flags|_manual)?" operating_day)
 set(more .*)
 
 # These run again under the sanitizers for addresses and undefined behaviour. Seeds and fuzzers

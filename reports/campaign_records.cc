@@ -37,6 +37,8 @@ CampaignRecord campaign_in(const Json& json) {
   for (const auto& [name, hash] : member(json, "scenario_hashes").items()) {
     if (hash.is_string()) record.scenario_hashes[name] = hash.get<std::string>();
   }
+  for (const auto& [name, scenario] : member(json, "programs").items())
+    record.programs[name] = dumped(scenario);
   for (const Json& name : member(json, "local_scenarios")) {
     if (name.is_string()) record.local_scenarios.insert(name.get<std::string>());
   }
@@ -91,6 +93,8 @@ std::string portable_replay(const SeedLine& line, const std::vector<CampaignReco
 std::string to_line(const CampaignRecord& record) {
   Json probes = Json::object();
   for (const KnownProbe& probe : record.probes) probes[probe.name] = probe.required;
+  Json programs = Json::object();
+  for (const auto& [name, scenario] : record.programs) programs[name] = parsed(scenario);
   return dumped({{"v", 1},
                  {"type", "campaign"},
                  {"id", record.id},
@@ -107,6 +111,7 @@ std::string to_line(const CampaignRecord& record) {
                  {"scenario_hashes", record.scenario_hashes},
                  {"local_scenarios", record.local_scenarios},
                  {"stores", record.stores},
+                 {"programs", programs},
                  {"probes", probes}});
 }
 

@@ -32,6 +32,8 @@ struct CampaignRecord {
   // Scenarios whose content another checkout would not find by their name.
   std::set<std::string> local_scenarios = {};
   std::string time = {};  // At which its directory was begun. Records of 0.4.0 have only the date.
+  std::map<std::string, std::string> programs =
+      {};  // By name: each scenario with a program, as JSON.
 };
 
 // One line, without its end.

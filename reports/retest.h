@@ -22,6 +22,7 @@ struct Retest {
   std::vector<Ending> own;  // of the saved run, and then of the whole run if it has one
   std::vector<Ending> neighbours;
   std::set<std::string> other_failures;  // their identities
+  std::string program = {};              // its command and folder; empty if the code is compiled in
 
   Share now() const;
   // Only passes speak for a fix: another failure may have ended a run before this one could show.

@@ -63,7 +63,9 @@ std::string retest_unseen(TrackedFailure& failure, std::uint64_t seeds,
   const checker::Result<Retest> found = retest(failure);
   if (!found) return none + "no retest, because " + found.problem().reason;
   failure.retest = found.value().answer();
-  return none + "retest: " + found.value().describe();
+  const std::string& program = found.value().program;
+  return none + "retest" + (program.empty() ? "" : " of " + program) + ": " +
+         found.value().describe();
 }
 
 // Returns the number of seeds with each identity.

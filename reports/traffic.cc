@@ -62,7 +62,7 @@ std::string Traffic::text() const {
   if (seeds_below_rate_ == 0) return text;
   return text + fmt::format(
                     "caution: {} sent only {} of the {} requests that --rate asks for, because "
-                    "all clients were waiting; raise --concurrency\n",
+                    "all clients were waiting; raise --clients\n",
                     counted(seeds_below_rate_, "seed"), with_commas(sent_), with_commas(due_));
 }
 

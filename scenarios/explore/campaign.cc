@@ -64,6 +64,7 @@ std::optional<std::pair<std::uint64_t, SeedJob>> Campaign::next_job() {
     };
     if (have_.empty() || !have_.contains(key())) return std::pair(number, std::move(next));
     ++progress_.done;
+    ++progress_.skipped;
   }
   return std::nullopt;
 }

@@ -52,6 +52,7 @@ struct CampaignProgress {
   std::uint64_t entries_dropped = 0;
   // The names of the runs that an interrupt has killed. They have no line.
   std::vector<std::string> abandoned = {};
+  std::uint64_t skipped = 0;  // those of `done` that were found in results.jsonl
 };
 
 // The job of one seed of the campaign.

@@ -5,6 +5,7 @@
 
 #include "nodes/base/hash.h"
 #include "scenarios/explore/run_outcome.h"
+#include "scenarios/run/checkout.h"
 #include "scenarios/run/identity.h"
 
 namespace plumbline::scenarios {
@@ -98,6 +99,7 @@ reports::Retest retest(const Systems& systems, const RunFile& run, const RetestO
   using Ending = reports::Retest::Ending;
   reports::Retest found;
   if (run.neighbours) found.saved = {run.neighbours->failed.size(), run.neighbours->runs};
+  if (run.scenario.program) found.program = describe_program(*run.scenario.program);
   std::vector<RunFile> runs = {run};
   if (run.whole) runs.push_back(whole_of(run));
   const std::size_t own = runs.size();

@@ -23,6 +23,7 @@ std::string answer_with(const RunOutcome& outcome) {
                                          {"at_ns", outcome.at.ns},
                                          {"events", outcome.events},
                                          {"meetings", meetings},
+                                         {"logs", outcome.logs},
                                          {"operations_max", outcome.operations_max},
                                          {"event_limit_ns", outcome.event_limit.ns}}));
 }
@@ -32,6 +33,7 @@ std::string answer_with(const RunResult& result, const SimCluster& cluster) {
   RunOutcome outcome{name_of(result.verdict), result.property, hex16(result.trace_hash),
                      at - TrueTime{}, result.events};
   outcome.kind = kind_of_failure(result);
+  outcome.logs = result.logs;
   for (const ClientSlot& slot : cluster.clients())
     outcome.operations_max =
         std::max(outcome.operations_max, static_cast<std::int64_t>(slot.next_operation));
@@ -88,7 +90,8 @@ RunOutcome outcome_of(const JobEnd& end) {
             nanoseconds(answer.value("event_limit_ns", std::int64_t{0})),
             meetings_in(answer),
             answer.value("kind", ""),
-            answer.value("operations_max", std::int64_t{0})};
+            answer.value("operations_max", std::int64_t{0}),
+            answer.value("logs", decltype(RunOutcome::logs)())};
   }
   if (end.how == JobEnd::How::kFinished || end.is_fault_of_machine()) return {};
   const Diagnosis found = diagnose(end);

@@ -28,8 +28,9 @@ struct RunOutcome {
     std::vector<std::string> picks = {};  // see FaultPeriod
   };
   std::map<std::uint32_t, Meeting> meetings = {};
-  std::string kind = {};            // its identity without the system
-  std::int64_t operations_max = 0;  // that one client has come to; 0: unknown
+  std::string kind = {};                           // its identity without the system
+  std::int64_t operations_max = 0;                 // that one client has come to; 0: unknown
+  std::map<std::string, std::uint64_t> logs = {};  // see RunResult
 
   bool failed() const;
   // Whether it breaks the same property. All liveness failures share one, so their causes count.

@@ -10,6 +10,7 @@
 #include "scenarios/explore/simpler_runs.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/run/run_directory.h"
+#include "scenarios/run/run_inputs.h"
 #include "scenarios/spec/scenario_file.h"
 
 namespace plumbline::scenarios {
@@ -211,6 +212,7 @@ ShrinkEnd Shrinker::shrink(const Tick& tick) {
   }
   end.smallest = run_;
   end.smallest.trace_hash = outcome_.trace_hash;
+  end.smallest.logs = log_hashes(outcome_.logs);
   end.smallest.verdict = outcome_.verdict;
   end.smallest.property = outcome_.property;
   end.smallest.identity = identity_of(run_.scenario, outcome_.kind);

@@ -1,1 +1,1 @@
-plumbline_room(scenarios_hosts DEPS plumbline_sim scenarios_supervisor real_descriptors)
+plumbline_room(scenarios_hosts DEPS plumbline_sim scenarios_supervisor real_descriptors real_inputs)

@@ -1,11 +1,13 @@
 #include "scenarios/hosts/commands.h"
 
+#include <algorithm>
 #include <csignal>
 #include <utility>
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "nodes/world/log.h"
+#include "real/inputs/variables.h"
 #include "scenarios/programs/supervisor/environment.h"
 
 namespace plumbline::hosts {
@@ -16,15 +18,12 @@ using programs::supervisor::ProcessVerb;
 namespace {
 
 std::vector<std::string> environment_of(const Options& options, const Launch& launch) {
-  std::map<std::string, std::string> by_name;
-  for (const auto& layer :
-       {programs::program_environment(), options.environment, launch.environment}) {
-    for (const std::string& variable : layer)
-      by_name[variable.substr(0, variable.find('='))] = variable;
-  }
-  std::vector<std::string> variables;
-  for (const auto& [name, variable] : by_name) variables.push_back(variable);
-  return variables;
+  const bool is_complete = std::ranges::any_of(
+      options.environment, [](const std::string& one) { return one.starts_with("PATH="); });
+  return real::overridden(
+      is_complete ? options.environment
+                  : real::overridden(programs::program_environment(), options.environment),
+      launch.environment);
 }
 
 }  // namespace
@@ -62,6 +61,10 @@ class Commands::Command : public Process {
 
   void take(const Note& note) {
     const std::shared_ptr<Launch> launch = launch_;  // a callback may destroy this object
+    if (!note.bytes.empty()) {
+      std::uint64_t& hash = owner_->output_hashes_[launch->name];
+      hash = hash_bytes(note.bytes, hash);
+    }
     switch (ProcessVerb{note.verb}) {
       case ProcessVerb::kOutput: return launch->on_output(note.bytes);
       case ProcessVerb::kLog:
@@ -99,6 +102,7 @@ Commands::~Commands() {
 
 std::unique_ptr<Process> Commands::launch(Launch launch) {
   PLUMB_ASSERT(!launch.command.empty());
+  output_hashes_.try_emplace(launch.name);
   const Key key = Key("host.launch").with(hash_name(launch.name)).with(launches_[launch.name]++);
   auto command = std::make_unique<Command>(*this, std::move(launch));
   command->start(static_cast<std::int64_t>(link_.world.random.below(key, INT32_MAX)));

@@ -12,7 +12,9 @@ namespace plumbline::hosts {
 // The commands of one host.
 class Commands {
  public:
-  explicit Commands(Link& link) : link_(link) {}
+  // `output_hashes` outlives it; see Hosts::outputs().
+  Commands(Link& link, std::map<std::string, std::uint64_t>& output_hashes)
+      : link_(link), output_hashes_(output_hashes) {}
   Commands(const Commands&) = delete;
   ~Commands();
 
@@ -23,6 +25,7 @@ class Commands {
   class Command;
 
   Link& link_;
+  std::map<std::string, std::uint64_t>& output_hashes_;
   std::uint64_t last_id_ = 0;
   std::map<std::string, std::uint64_t> launches_;  // by name
   std::map<std::uint64_t, Command*> commands_;

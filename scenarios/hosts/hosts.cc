@@ -35,6 +35,7 @@ struct Run : Hosts, std::enable_shared_from_this<Run> {
                                   : "/proc/" + std::to_string(supervisor.id()) + "/root";
   }
   std::map<std::string, std::uint64_t> inputs() override { return hash_inputs(machine_files); }
+  std::map<std::string, std::uint64_t> outputs() const override { return output_hashes; }
 
   sim::Simulation& simulation;
   Options options;
@@ -43,6 +44,7 @@ struct Run : Hosts, std::enable_shared_from_this<Run> {
   std::map<NodeId, Host*> running;
   std::map<NodeId, std::string> roots;
   std::set<std::string> machine_files;
+  std::map<std::string, std::uint64_t> output_hashes;
 };
 
 class SteppedHost : public Host {
@@ -111,7 +113,9 @@ class SteppedHost : public Host {
     }
     switch (ProcessVerb{note.verb}) {
       case ProcessVerb::kRoot: run_->roots[world_.self] = note.text; break;
-      case ProcessVerb::kMachineFile: run_->machine_files.insert(note.text); break;
+      case ProcessVerb::kMachineFile:
+        run_->machine_files.insert(run_->options.view.real_path(note.text));
+        break;
       case ProcessVerb::kDone: end_step(note); break;
       case ProcessVerb::kStopped:
         if (run_->options.on_stop) run_->options.on_stop(world_.self, note.text, note.bytes);
@@ -139,7 +143,7 @@ class SteppedHost : public Host {
   bool has_booted_ = false;
   Instant next_trace_;
   Link link_;
-  Commands commands_{link_};
+  Commands commands_{link_, run_->output_hashes};
   std::map<Note::Topic, std::unique_ptr<Part>> parts_;
 };
 
@@ -153,9 +157,12 @@ Result<std::shared_ptr<Hosts>> Hosts::open(sim::Simulation& simulation, Options 
   if (options.servers > kServersMax)
     return Error{Errc::kInvalid, std::to_string(options.servers) +
                                      " servers need too many addresses; use at most 253"};
-  const Note request = process_note(
-      ProcessVerb::kOpen,
-      {.a = options.servers, .bytes = programs::supervisor::join_list(options.host_folders)});
+  using programs::supervisor::join_list;
+  const real::FolderView& view = options.view;
+  const Note request = process_note(ProcessVerb::kOpen,
+                                    {.a = options.servers,
+                                     .text = view.moves() ? join_list({view.real, view.shown}) : "",
+                                     .bytes = join_list(options.host_folders)});
   const auto run = std::make_shared<Run>(simulation, std::move(options));
   const Note answer = run->supervisor.exchange({request}).back();
   if (has_verb(answer, ProcessVerb::kStopped)) return Error{Errc::kUnsupported, answer.bytes};

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "nodes/world/world.h"
+#include "real/inputs/folder_view.h"
 #include "sim/world.h"
 
 // Simulated nodes on which unchanged programs of Linux run.
@@ -50,10 +51,12 @@ struct Options {
   // The nodes from 1 to this number have a disk and an address. All others share the clients'.
   std::int64_t servers = 0;
   std::string folder = "/";  // in which each command starts
+  // Unless it has a PATH, it adds to programs::program_environment().
   std::vector<std::string> environment = {};
   std::vector<std::string> host_folders = {};  // what a server changes there goes to its disk
   // Called once if the run cannot go on. `kind` is that of supervisor::Stopped.
   std::function<void(NodeId host, const std::string& kind, const std::string& text)> on_stop = {};
+  real::FolderView view = {};
 };
 
 // The supervisor of one run. A Host keeps it alive.
@@ -67,8 +70,10 @@ class Hosts {
   virtual std::unique_ptr<Host> boot(World& world) = 0;
   // The prefix under which this process finds the files as a server sees them. Only for reading.
   virtual std::string root_of(NodeId server) const = 0;
-  // A hash for each file and folder of the machine that a program has read, by its path.
+  // A hash for each path of the machine that a program has used. The paths are this process's.
   virtual std::map<std::string, std::uint64_t> inputs() = 0;
+  // A hash of all that the commands have printed, for each Launch::name.
+  virtual std::map<std::string, std::uint64_t> outputs() const = 0;
 };
 
 }  // namespace plumbline::hosts

@@ -13,7 +13,10 @@
 #include <utility>
 
 #include "real/descriptors/close_from.h"
+#include "real/inputs/folder_view.h"
+#include "real/inputs/variables.h"
 #include "scenarios/programs/process_tree.h"
+#include "scenarios/programs/settle.h"
 #include "scenarios/programs/supervisor/environment.h"
 #include "scenarios/programs/supervisor/lines.h"
 #include "sim/simulated_code.h"
@@ -45,16 +48,22 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
   limit = {};
   ::setrlimit(RLIMIT_CORE, &limit);
   std::vector<std::string> words = program.command;
-  std::vector<std::string> variables = program_environment();
+  std::vector<std::string> variables = environment_of(program);
   if (program.lockstep) {
     variables.emplace_back("PYTHONHASHSEED=0");
   } else {
     words.insert(words.begin(), {"/proc/self/exe", std::string(kSuperviseCommand)});
+    for (std::string& one : variables) one.insert(0, kNodeVariablePrefix);
+    for (const std::string& own : real::variables_of_shell()) {
+      if (!own.starts_with(kNodeVariablePrefix)) variables.push_back(own);
+    }
   }
-  if (::chdir(program.folder.c_str()) == 0) {
-    ::execvpe(words[0].c_str(), pointers_to(words).data(),
-              program.lockstep ? pointers_to(variables).data() : environ);
-  }
+  std::vector<char*> environment = pointers_to(variables);
+  environ = environment.data();  // for its PATH
+  const real::FolderView view = real::view_of(program.folder, program.shown_as);
+  const std::string& folder = view.moves() ? program.shown_as : program.folder;
+  if ((!view.moves() || real::enter_view(view)) && ::chdir(folder.c_str()) == 0)
+    ::execvp(words[0].c_str(), pointers_to(words).data());
   const std::string reason = std::strerror(errno);
   const Json stopped = {{"stopped", "cannot-start"}, {"text", words[0] + ": " + reason}};
   ::dprintf(STDOUT_FILENO, "%s\n", text_of(stopped).c_str());

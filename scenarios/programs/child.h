@@ -26,6 +26,8 @@ struct Step {
   std::string log;  // the end of its stderr
   Done done;
   std::optional<Stopped> stopped;
+
+  const std::vector<std::string>& inputs() const { return stopped ? stopped->inputs : done.inputs; }
 };
 
 // A process that speaks lockstep: the program itself, or its supervisor. It ends with this object,

@@ -2,7 +2,7 @@
 
 #include <unistd.h>
 
-#include <algorithm>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 
@@ -11,21 +11,8 @@
 namespace plumbline::programs {
 namespace fs = std::filesystem;
 
-fs::path choose_folder(const scenarios::ProgramSpec& program, std::string_view origin) {
-  std::error_code error;
-  fs::path current = fs::current_path(error);
-  fs::path recorded = fs::canonical(program.folder, error);
-  if (error) return current;
-  const bool is_inside =
-      fs::weakly_canonical(current / origin, error).string().starts_with((recorded / "").string());
-  const bool is_here = std::ranges::any_of(program.command, [&](const fs::path& word) {
-    return word.is_relative() && fs::is_regular_file(word, error);
-  });
-  return !is_inside && is_here ? current : recorded;
-}
-
 Status check_command(const scenarios::ProgramSpec& program) {
-  const std::string& name = program.command.front();
+  const std::string name = scenarios::in_folder(program, program.folder).command.front();
   if (name.find('/') == name.npos) return {};  // the start looks for it on the PATH
   const auto refuse = [&](const std::string& problem) {
     return Error{Errc::kInvalid, reports::plain(name + " " + problem)};

@@ -3,10 +3,15 @@
 #include <set>
 #include <string>
 
+#include "real/inputs/inputs.h"
+#include "scenarios/spec/scenario.h"
+
 namespace plumbline::programs {
 
-// A hash of the contents of these files, and of the sources in and below the folder of each script
-// among them. A folder stands for its sources. The variables that a program inherits count too.
+// What is now at these paths, which the program has used, under the names of real::Inputs.
+real::Inputs inputs_at(const scenarios::ProgramSpec& program, const std::set<std::string>& paths);
+
+// A hash of the contents of the files among these paths.
 std::string fingerprint_of(const std::set<std::string>& paths);
 
 }  // namespace plumbline::programs

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/hash.h"
 #include "scenarios/programs/checks.h"
+#include "scenarios/programs/fingerprint.h"
 #include "scenarios/programs/latencies.h"
 #include "scenarios/programs/program_node.h"
 #include "sim/vitals.h"
@@ -36,6 +38,12 @@ std::unique_ptr<Node> ProgramCluster::make_node(World& world) {
 
 const ProgramNode* ProgramCluster::program_at(NodeId node) const {
   return static_cast<const ProgramNode*>(simulation().node(node));
+}
+
+void ProgramCluster::note_step(NodeId node, const Step& step) {
+  input_paths_.insert(step.inputs().begin(), step.inputs().end());
+  std::uint64_t& hash = log_hashes_[node];
+  if (!step.log.empty()) hash = hash_bytes(step.log, hash);
 }
 
 bool ProgramCluster::is_starting() const {
@@ -112,6 +120,11 @@ void ProgramCluster::add_to(scenarios::RunResult& result) const {
   result.messages = router_.counts();
   result.requests = arrivals_.counts();
   result.latencies = latencies_of(recorder().history());
+  const scenarios::ProgramSpec& program = *scenario().program;
+  result.inputs = inputs_at(program, input_paths_);
+  result.inputs.insert(program.start_inputs.begin(), program.start_inputs.end());
+  result.has_all_inputs = !program.lockstep;
+  for (const auto& [node, hash] : log_hashes_) result.logs[simulation().name(node)] = hash;
 }
 
 // After a failure, the history lacks the final reads that some checks need.

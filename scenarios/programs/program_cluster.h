@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "scenarios/programs/arrivals.h"
@@ -12,6 +13,7 @@
 namespace plumbline::programs {
 
 class ProgramNode;
+struct Step;
 
 // The simulated cluster of a program. Its clients find it in Recorder::reference().
 class ProgramCluster final : public scenarios::SimCluster {
@@ -25,6 +27,8 @@ class ProgramCluster final : public scenarios::SimCluster {
   checker::History& history_of_log(const std::string& key) { return logs_[key]; }
   std::uint64_t futures_begun() const { return futures_begun_; }
   void count_probe(const std::string& name) { ++probes_[name]; }
+  // Keeps what the step has read from the machine, and a hash of its log.
+  void note_step(NodeId node, const Step& step);
   // Whether some node is still busy with its first init or topology, for which it has 10 s.
   bool is_starting() const;
   // Why the ending cannot go on at the moment; empty if it can.
@@ -56,6 +60,8 @@ class ProgramCluster final : public scenarios::SimCluster {
   bool is_interrupted_ = false;
   std::uint64_t futures_begun_ = 0;
   std::map<std::string, std::uint64_t> probes_;
+  std::set<std::string> input_paths_;
+  std::map<NodeId, std::uint64_t> log_hashes_;
   std::string refusal_;
   std::optional<Failure> failure_;
 };

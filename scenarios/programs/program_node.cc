@@ -50,6 +50,7 @@ void ProgramNode::receive(NodeId from, BytesView line) {
 void ProgramNode::step(std::string_view message) {
   if (has_stopped_) return;
   Step step = child_.step(step_line(message, step_members(!message.empty())));
+  cluster_.note_step(world_.self, step);
   if (!step.log.empty()) log_text(world_, step.log);
   append_log(log_, step.log);
   // How far a program gets in an endless step depends on the machine, so its messages are dropped.

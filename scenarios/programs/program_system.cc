@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <cctype>
+#include <functional>
 
 #include "checker/history/names.h"
 #include "checker/level_fit.h"
 #include "scenarios/programs/client.h"
-#include "scenarios/programs/command.h"
 #include "scenarios/programs/disk_service.h"
 #include "scenarios/programs/program_cluster.h"
 #include "scenarios/programs/services.h"
@@ -24,6 +24,9 @@ std::string problem_of_program(const Scenario& scenario) {
   if (!scenario.program || scenario.program->command.empty())
     return "/program/command: is missing; `sim --bin` writes a scenario that has it";
   if (scenario.has_server()) return R"(/program/server: needs "system": "server", or a store)";
+  for (const std::string& one : scenario.program->variables) {
+    if (one.find('=') == std::string::npos) return "/program/variables: write NAME=VALUE";
+  }
   if (scenario.workloads.size() != 1) return "/workloads: a program takes only one";
   if (scenario.strict) return "/strict: is not possible with a program; remove it";
   if (scenario.cluster.spares.high > 0) return "/cluster/spares: a program has none; remove them";
@@ -47,10 +50,9 @@ Status prepare_program(Scenario& scenario, std::string_view origin) {
   using enum scenarios::FaultKind;
   // A node that was written for Maelstrom expects no others.
   if (scenario.swarm) scenario.swarm->default_kinds = {kPartition, kBridgePartition, kDelay};
-  scenario.program->folder = choose_folder(*scenario.program, origin);
-  const Result<std::string> fingerprint = try_program(scenario);
-  if (!fingerprint) return fingerprint.error();
-  scenario.program->fingerprint = *fingerprint;
+  const Status works =
+      settle_program(*scenario.program, origin, std::bind_front(try_node, scenario));
+  if (!works) return works;
   scenario.program->machine_lacks = lacks_of_machine(*scenario.program);
   return {};
 }
@@ -78,7 +80,7 @@ std::string misfit_of_names(const Scenario& scenario) {
   for (const std::string& name : names) {
     const std::string quoted = "\"" + excerpt_of(name) + "\" ";
     if (name.empty() || label_of(name) != name || std::isalpha(name[0]) == 0)
-      return quoted + "is no name such as n1; for a number of nodes, use --node-count";
+      return quoted + "is neither a number nor a name such as n1";
     if (name[0] == 'c' || name == kDiskService || std::ranges::count(kServices, name) > 0)
       return quoted + "is the name of a client or a service; use one such as n1";
     if (std::ranges::count(names, name) > 1) return quoted + "appears twice; remove one";

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "nodes/base/json/json.h"
+#include "nodes/base/percent.h"
 #include "reports/text.h"
 
 namespace plumbline::programs {
@@ -61,12 +62,21 @@ std::string syntax_error_of(std::string_view text) {
   return {};
 }
 
+std::vector<std::string> inputs_in(const Json& json) {
+  std::vector<std::string> paths;
+  for (const Json& path : member(json, "inputs")) {
+    if (path.is_string()) paths.push_back(decode_percent_leniently(path.get<std::string>()));
+  }
+  return paths;
+}
+
 std::optional<Done> done_of(const Json& json) {
   Done done{.wake_ns = integer_of(member(json, "wake_ns")),
             .role = label_of(text_in(json, "role")),
             .term = integer_of(member(json, "term")),
             .unfinished = text_in(json, "unfinished"),
-            .is_of_supervisor = json.contains("supervised")};
+            .is_of_supervisor = json.contains("supervised"),
+            .inputs = inputs_in(json)};
   if (!done.wake_ns && !member(json, "wake_ns").is_null()) return std::nullopt;
   if (!done.term && !member(json, "term").is_null()) return std::nullopt;
   for (const Json& probe : member(json, "probes")) {
@@ -100,7 +110,7 @@ Result<Line> parse_line(std::string_view text) {
       member(*json, "body").is_object())
     return Line(message_of(std::move(*json)));
   if (json->contains("stopped"))
-    return Line(Stopped{text_in(*json, "stopped"), text_in(*json, "text")});
+    return Line(Stopped{text_in(*json, "stopped"), text_in(*json, "text"), inputs_in(*json)});
   if (member(*json, "done") != true)
     return refuse("an incomplete message", "give it the strings src and dest, and the object body");
   if (std::optional<Done> done = done_of(*json)) return Line(std::move(*done));

@@ -32,12 +32,14 @@ struct Done {
   std::vector<std::string> probes = {};
   std::string unfinished = {};  // output that lacks its newline
   bool is_of_supervisor = false;
+  std::vector<std::string> inputs = {};  // the paths that the program has used for the first time
 };
 
 // Takes the place of Done if the program cannot go on.
 struct Stopped {
   std::string kind;  // exit, killed, hang, protocol, refused, cannot-start or cannot-trace
   std::string text;
+  std::vector<std::string> inputs = {};  // as in Done
 };
 
 using Line = std::variant<Message, Done, Stopped>;

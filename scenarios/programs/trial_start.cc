@@ -1,13 +1,17 @@
 #include "scenarios/programs/trial_start.h"
 
 #include <cstdio>
+#include <filesystem>
+#include <functional>
 #include <map>
 #include <tuple>
+#include <utility>
 
 #include "scenarios/programs/child.h"
 #include "scenarios/programs/command.h"
 #include "scenarios/programs/failure.h"
 #include "scenarios/programs/fingerprint.h"
+#include "scenarios/programs/named_variables.h"
 #include "scenarios/programs/process_tree.h"
 #include "scenarios/programs/setup.h"
 #include "scenarios/programs/supervisor/machine_probe.h"
@@ -25,7 +29,8 @@ Error trial_error(const Stopped& stopped, const std::string& log) {
   return {Errc::kInvalid, text};
 }
 
-Status await_first_message(Child& child, const scenarios::Scenario& scenario) {
+Status await_first_message(Child& child, const scenarios::Scenario& scenario,
+                           std::set<std::string>& paths) {
   std::string message = line_of(setup_requests(scenario, 1).front());
   Json members = {{"id", 0}, {"lockstep", kLockstepVersion}, {"seed", 1}, {"start", 1}};
   if (is_timed(*scenario.program)) members["timed"] = true;
@@ -34,6 +39,7 @@ Status await_first_message(Child& child, const scenarios::Scenario& scenario) {
     members.update({{"now_ns", now}, {"wall_ns", kTrialWallTime.ns + now}});
     const Step step = child.step(step_line(message, members));
     append_log(log, step.log);
+    paths.insert(step.inputs().begin(), step.inputs().end());
     if (step.stopped) return trial_error(*step.stopped, log);
     if (!step.messages.empty()) return {};
     now = std::max(now + (is_timed(*scenario.program) ? microseconds(50) : milliseconds(1)).ns,
@@ -49,8 +55,35 @@ Status check_machine(const scenarios::ProgramSpec& program) {
   for (const MachineNeed& need : probe_machine()) {
     if (need.is_essential && !need.is_met) return Error{Errc::kInvalid, lacks};
   }
-  std::fprintf(stderr, "note: some programs do not repeat here, because %s\n", lacks.c_str());
+  static bool has_noted = false;
+  if (!std::exchange(has_noted, true))
+    std::fprintf(stderr, "note: some programs do not repeat here, because %s\n", lacks.c_str());
   return {};
+}
+
+Trial start_once(const scenarios::Scenario& scenario) {
+  const scenarios::ProgramSpec& program = *scenario.program;
+  using Words = std::vector<std::string>;
+  static std::map<std::tuple<Words, Words, std::string, std::string, bool>, Trial> tried;
+  const auto [entry, is_new] =
+      tried.try_emplace({program.command, environment_of(program), program.folder, program.shown_as,
+                         program.lockstep});
+  Trial& trial = entry->second;
+  if (!is_new) return trial;
+  trial.works = check_command(program);
+  if (trial.works) trial.works = check_machine(program);
+  if (!trial.works) return trial;
+  Child child(program);
+  std::set<std::string> paths;
+  trial.works = await_first_message(child, scenario, paths);
+  if (program.lockstep) {
+    paths = files_of_tree(child.id(), /*with_root=*/true);
+    for (const std::string& word : program.command)
+      paths.insert((std::filesystem::path(program.folder) / word).lexically_normal());
+  }
+  trial.inputs = inputs_at(program, paths);
+  trial.inputs.merge(settings_of(program));
+  return trial;
 }
 
 }  // namespace
@@ -66,21 +99,19 @@ std::string lacks_of_machine(const scenarios::ProgramSpec& program) {
   return text;
 }
 
+Trial try_node(scenarios::Scenario scenario, scenarios::ProgramSpec& program) {
+  for (;;) {
+    scenario.program = program;
+    Trial trial = start_once(scenario);
+    if (!add_named_variables(program, trial.inputs)) return trial;
+  }
+}
+
 Result<std::string> try_program(const scenarios::Scenario& scenario) {
-  const scenarios::ProgramSpec& program = *scenario.program;
-  static std::map<std::tuple<std::vector<std::string>, std::string, bool>, std::string> tried;
-  std::string& fingerprint = tried[{program.command, program.folder, program.lockstep}];
-  if (!fingerprint.empty()) return fingerprint;
-  if (const Status fits = check_command(program); !fits) return fits.error();
-  if (const Status able = check_machine(program); !able) return able.error();
-  Child child(program);
-  if (const Status runs = await_first_message(child, scenario); !runs) return runs.error();
-  std::set<std::string> files = files_of_tree(child.id(), program.lockstep);
-  for (const std::string& word : program.command)
-    files.insert(std::filesystem::path(program.folder) / word);
-  // As in `python3 -m node`, the command may not name the sources.
-  if (program.command.front().find('/') == std::string::npos) files.insert(program.folder);
-  return fingerprint = fingerprint_of(files);
+  scenarios::ProgramSpec program = *scenario.program;
+  const Status works = settle_program(program, "", std::bind_front(try_node, scenario));
+  if (!works) return works.error();
+  return program.fingerprint;
 }
 
 }  // namespace plumbline::programs

@@ -3,13 +3,17 @@
 #include <string>
 
 #include "nodes/base/result.h"
+#include "scenarios/programs/settle.h"
 #include "scenarios/spec/scenario.h"
 
 namespace plumbline::programs {
 
-// Runs the scenario's program until it sends its first message, and returns its fingerprint. So a
-// mistake is reported once and not by every seed, and the real runtime shows behind start scripts.
-// A process tries each command only once. Errors: kInvalid.
+// Runs `program` as a node of the scenario until it sends its first message. So a mistake is
+// reported once and not by every seed. It adds the variables that the node names. A process tries
+// each command only once.
+Trial try_node(scenarios::Scenario scenario, scenarios::ProgramSpec& program);
+
+// The fingerprint of such a trial of the scenario's own program. Errors: kInvalid.
 Result<std::string> try_program(const scenarios::Scenario& scenario);
 
 // A sentence about what this machine lacks to supervise the program, with the remedy; or empty.

@@ -14,6 +14,7 @@
 #include "nodes/base/json/json.h"
 #include "scenarios/run/fault_text.h"
 #include "scenarios/run/identity.h"
+#include "scenarios/run/run_inputs.h"
 #include "scenarios/run/stuck.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
@@ -270,6 +271,8 @@ std::string to_json(const ResultLine& line) {
   if (!result.skipped.empty()) json["skipped"] = result.skipped;
   json["durable_images_checked"] = result.durable_images_checked;
   json["virtual_ms"] = result.ended.ns / 1'000'000;
+  if (result.has_all_inputs && !has_secret(result.inputs))
+    json["inputs"] = inputs_beyond_start(*line.request.scenario.program, result.inputs);
   if (!line.run.empty()) json["run"] = line.run;
   json["replay"] = line.replay;
   return dump_json_lossy(json);
@@ -306,6 +309,11 @@ Status write_run_directory(const std::string& directory, const RunFile& file,
   complete.verdict = name_of(result.verdict);
   complete.property = result.property;
   complete.identity = identity_of(file.scenario, kind_of_failure(result));
+  complete.logs = log_hashes(result.logs);
+  if (!result.inputs.empty()) {
+    if (Status written = write_text(path / kInputsFile, inputs_text(result.inputs)); !written)
+      return written;
+  }
   if (const Status saved = save_run(complete, (path / "run.json").string()); !saved) return saved;
   const Status judged = write_text(path / "verdict.json", verdict_json(result, complete));
   if (!judged) return judged;

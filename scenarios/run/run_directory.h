@@ -46,7 +46,7 @@ Status write_run_directory(const std::string& directory, const RunFile& file,
 // Writes the further files, and the disk of each node as it is now, as nodes/n1 for example.
 Status write_node_files(const std::string& directory, const SimCluster& cluster);
 
-// The further file with what the programs have read: in each line a hash, a tab and a name.
+// The file with what the programs have read: in each line a hash, a tab and a name.
 inline constexpr const char* kInputsFile = "inputs.tsv";
 
 // The program and the state of the sources that it was built from.

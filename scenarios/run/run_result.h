@@ -102,7 +102,10 @@ struct RunResult {
   std::string last_output = {};  // of that node
   // "due" and "sent" of those that the rate asks for; "final" of the ending.
   std::map<std::string, std::uint64_t> requests = {};
-  bool is_interrupted = false;  // no replay has its trace hash
+  bool is_interrupted = false;                       // no replay has its trace hash
+  std::map<std::string, std::uint64_t> inputs = {};  // see real/inputs/inputs.h
+  bool has_all_inputs = false;                       // otherwise some program was not traced
+  std::map<std::string, std::uint64_t> logs = {};    // a hash of all that each one got
 };
 
 // Adds up what became of the operations and of the faults.

@@ -1,21 +1,19 @@
 #include "scenarios/servers/prepared_server.h"
 
-#include <sys/utsname.h>
-
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <optional>
 #include <utility>
 
-#include "nodes/base/hash.h"
 #include "nodes/world/address.h"
 #include "real/harness/hosts/host_folders.h"
 #include "real/harness/hosts/network_scripts.h"
 #include "real/harness/launch_command.h"
 #include "real/harness/server/script_observer.h"
 #include "real/harness/server/server_system.h"
+#include "real/inputs/variables.h"
+#include "scenarios/programs/settle.h"
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/servers/host_commands.h"
 #include "scenarios/servers/variables.h"
@@ -59,7 +57,8 @@ class Errands {
 };
 
 // The log has both outputs, so errors go there only after a failure.
-Result<std::string> output_on_host(hosts::Options options, const std::string& commands) {
+Result<std::string> output_on_host(hosts::Options options, real::Inputs* inputs,
+                                   const std::string& commands) {
   const NodeId node(1);
   const harness::ChildOptions errand{
       .program = harness::ServerFile::kShell,
@@ -71,6 +70,7 @@ Result<std::string> output_on_host(hosts::Options options, const std::string& co
   Errands errands;
   if (const Status ran = errands.run(std::move(options), {{node, errand}}, seconds(60)); !ran)
     return Error{Errc::kUnsupported, "cannot run: " + ran.error().detail};
+  inputs->merge(errands.commands->hosts().inputs());
   if (errands.has_succeeded(node)) return errands.commands->logs().at(errand.output);
   return Error{Errc::kInvalid, "its first commands fail or do not end" +
                                    errands.commands->last_output(errand.output)};
@@ -101,24 +101,6 @@ Result<std::string> script_for_launch(std::string line,
   return script + "esac }";
 }
 
-void add_variables(const std::vector<std::string>& variables, PreparedServer& server) {
-  for (const std::string& one : variables) {
-    const std::string name = one.substr(0, one.find('='));
-    server.inputs["the variable " + name] = harness::is_secret(name, one) ? 0 : hash_bytes(one);
-  }
-}
-
-void add_machine(PreparedServer& server) {
-  utsname names{};
-  ::uname(&names);
-  server.inputs["the kernel"] = hash_name(names.release);
-  std::ifstream processors("/proc/cpuinfo");
-  std::string line;
-  while (std::getline(processors, line) && !line.starts_with("model name")) continue;
-  server.inputs["the processor"] = hash_bytes(line);
-  server.inputs["the working directory"] = hash_bytes(server.hosts.folder);
-}
-
 }  // namespace
 
 harness::ChildOptions PreparedServer::command(NodeId node, const std::string& commands) const {
@@ -131,14 +113,17 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
   scenarios::ProgramSpec& program = *scenario.program;
   constexpr std::uint16_t kPort = scenarios::SimCluster::kClientPort;
   PreparedServer server;
-  server.hosts = {scenario.cluster.nodes.low, program.folder, variables_of_runtimes()};
+  server.hosts = {.servers = scenario.cluster.nodes.low,
+                  .folder = program.shown_as.empty() ? program.folder : program.shown_as,
+                  .environment = variables_of_runtimes(program),
+                  .view = real::view_of(program.folder, program.shown_as)};
   for (NodeId node(1); node.value <= server.hosts.servers; ++node.value)
     server.addresses.push_back({node, {harness::host_address(node), kPort}});
-  harness::ServerFile::Reading reading{.variables = record_variables(program),
-                                       .run = std::bind_front(output_on_host, server.hosts)};
-  add_variables(reading.variables, server);
-  add_variables(server.hosts.environment, server);
-  add_machine(server);
+  harness::ServerFile::Reading reading{
+      .variables = record_variables(program),
+      .run = std::bind_front(output_on_host, server.hosts, &server.inputs)};
+  server.inputs = programs::settings_of(program);
+  real::add_variables(reading.variables, server.inputs);
   if (scenario.system != kScriptSystem) {
     reading.needed = {"start"};
     reading.variables.push_back("PORT=" + std::to_string(kPort));
@@ -150,12 +135,14 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
     if (!text) return text.error();
     reading.text = *text;
   }
-  auto file = harness::ServerFile::read_with(std::filesystem::path(program.folder) / name, reading);
+  reading.shown_path = std::filesystem::path(server.hosts.folder) / name;
+  const std::string path = server.hosts.view.real_path(reading.shown_path);
+  auto file = harness::ServerFile::read_with(path, reading);
   if (!file) return file.error();
   server.file = std::move(*file);
   server.hosts.host_folders = server.file.declared().host_folders;
-  server.inputs[server.file.path()] =
-      hash_bytes(reading.text ? program.command.front() : server.file.text());
+  if (!reading.text)
+    server.inputs[std::filesystem::path(path).lexically_normal()] = real::hash_input(path);
   return server;
 }
 

@@ -78,6 +78,7 @@ class ServerCluster final : public scenarios::SimCluster {
   std::string status_of(NodeId node) const override { return describe(node); }
   std::vector<scenarios::Stall> stalls(const std::set<NodeId>& outside) const override;
   checker::CheckResult check_history(const checker::CheckOptions& options) const override;
+  void add_to(scenarios::RunResult& result) const override;
   void revise_verdict(scenarios::RunResult& result) const override;
   std::map<std::string, std::string> further_files() const override;
 

@@ -1,18 +1,14 @@
 #include "scenarios/servers/server_system.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <memory>
 #include <tuple>
 #include <utility>
 
-#include "nodes/base/hash.h"
-#include "nodes/base/hex.h"
 #include "real/harness/server/own_workload.h"
 #include "real/harness/server/script_fit.h"
 #include "real/harness/server/server_system.h"
-#include "scenarios/programs/command.h"
 #include "scenarios/programs/trial_start.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/servers/server_cluster.h"
@@ -22,7 +18,6 @@
 namespace plumbline::servers {
 namespace {
 
-namespace fs = std::filesystem;
 using scenarios::Scenario;
 using scenarios::System;
 
@@ -33,6 +28,9 @@ std::string problem_of_server(const Scenario& scenario) {
     return "/program: " + scenario.system + R"( runs none; set "system": "program")";
   if (scenario.program->command.size() != 1 || scenario.program->command.front().empty())
     return "/program/command: must have one word, which is the script of the server";
+  for (const std::string& one : scenario.program->variables) {
+    if (one.find('=') == std::string::npos) return "/program/variables: write NAME=VALUE";
+  }
   for (const std::string& one : scenario.program->server->variables) {
     if (one.find('=') == std::string::npos) return "/program/server/variables: write NAME=VALUE";
   }
@@ -46,30 +44,6 @@ std::string problem_of_server(const Scenario& scenario) {
   return {};
 }
 
-// A scenario of a suite may name its script from any folder above itself.
-std::string find_folder(const scenarios::ProgramSpec& program, std::string_view origin) {
-  const fs::path usual = programs::choose_folder(program, origin);
-  std::error_code error;
-  const auto has_script = [&](const fs::path& folder) {
-    return program.server->is_launched || fs::exists(folder / program.command.front(), error);
-  };
-  for (fs::path above = fs::absolute(origin, error).lexically_normal();
-       !has_script(usual) && above.has_relative_path(); above = above.parent_path()) {
-    if (has_script(above)) return above;
-  }
-  return usual;
-}
-
-// Folders change with each new file, such as our results. Shards may run on other machines.
-std::string fingerprint_of(const std::map<std::string, std::uint64_t>& inputs) {
-  std::uint64_t sum = 0;
-  for (const auto& [name, hash] : inputs) {
-    std::error_code error;
-    if (name.starts_with("the variable") || fs::is_regular_file(name, error)) sum += hash;
-  }
-  return hex16(sum).substr(0, 12);
-}
-
 // Prepares each server once. The process of a seed inherits that.
 class Preparations {
  public:
@@ -78,14 +52,20 @@ class Preparations {
   struct Entry {
     std::shared_ptr<PreparedServer> server;
     Status works;
-    std::string fingerprint = {};
+    real::Inputs inputs = {};
   };
 
   Result<Entry> of(Scenario scenario, std::int64_t nodes) {
     const scenarios::ProgramSpec& program = *scenario.program;
     const std::string workload =
         system_.name == kScriptSystem ? scenario.workloads.front().kind : "";
-    const Name name{program.command, program.folder, program.server->variables, workload, nodes};
+    const Name name{program.command,
+                    program.folder,
+                    program.shown_as,
+                    program.variables,
+                    program.server->variables,
+                    workload,
+                    nodes};
     if (known_.contains(name)) return known_.at(name);
     scenario.cluster.nodes = nodes;
     Result<PreparedServer> read = read_server(scenario);
@@ -106,21 +86,25 @@ class Preparations {
     if (const std::string problem = problem_of_server(scenario); !problem.empty())
       return Error{Errc::kInvalid, std::string(origin) + ": " + problem};
     scenarios::ProgramSpec& program = *scenario.program;
-    program.folder = find_folder(program, origin);
     program.machine_lacks = programs::lacks_of_machine(program);
-    record_variables(program);
     // Wrong clocks are a fault that the user has to name.
     if (scenario.clock == scenarios::ClockSpec()) scenario.clock = {0, 0};
     using enum FaultKind;
     if (scenario.swarm)
       scenario.swarm->default_kinds = {kPartition, kDelay,     kKill,
                                        kPause,     kPowerLoss, kPowerLossAll};
+    const auto try_server = [this, scenario](scenarios::ProgramSpec& candidate) mutable {
+      record_variables(candidate);
+      scenario.program = candidate;
+      const Result<Entry> entry = of(scenario, scenario.cluster.nodes.high);
+      return entry ? programs::Trial{entry->works, entry->inputs} : programs::Trial{entry.error()};
+    };
+    if (Status works = programs::settle_program(program, origin, try_server); !works) return works;
     for (std::int64_t nodes = scenario.cluster.nodes.low; nodes <= scenario.cluster.nodes.high;
          ++nodes) {
       const Result<Entry> entry = of(scenario, nodes);
       if (!entry || !entry->works) return entry ? entry->works : entry.error();
       if (Status fits = fit_script(scenario, entry->server->file); !fits) return fits;
-      program.fingerprint = entry->fingerprint;
       program.server->knows_leader =
           system_.has_raft_settings || entry->server->file.knows_leader();
     }
@@ -129,7 +113,7 @@ class Preparations {
 
  private:
   using Words = std::vector<std::string>;
-  using Name = std::tuple<Words, std::string, Words, std::string, std::int64_t>;
+  using Name = std::tuple<Words, std::string, std::string, Words, Words, std::string, std::int64_t>;
 
   Status fit_script(Scenario& scenario, const harness::ServerFile& file) const {
     if (system_.name != kScriptSystem) return {};
@@ -158,7 +142,7 @@ class Preparations {
                           scenarios::sim_options({.system = &system_, .scenario = plain}),
                           entry.server);
     entry.works = cluster.run_preflight();
-    entry.fingerprint = fingerprint_of(cluster.inputs());
+    entry.inputs = cluster.inputs();
   }
 
   const System system_;

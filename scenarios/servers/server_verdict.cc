@@ -7,10 +7,12 @@
 #include "nodes/base/hex.h"
 #include "real/harness/server/own_check.h"
 #include "real/harness/server/script_verdict.h"
+#include "real/inputs/inputs.h"
 #include "scenarios/explore/temporary_folder.h"
 #include "scenarios/run/run_directory.h"
 #include "scenarios/servers/server_cluster.h"
 #include "scenarios/spec/fault_kinds.h"
+#include "sim/simulated_code.h"
 
 namespace plumbline::servers {
 
@@ -119,17 +121,22 @@ void ServerCluster::revise_verdict(RunResult& result) const {
 }
 
 std::map<std::string, std::uint64_t> ServerCluster::inputs() const {
-  std::map<std::string, std::uint64_t> all = server_->inputs;
-  if (commands_) all.merge(commands_->hosts().inputs());
-  return all;
+  const sim::OutsideScope outside;
+  real::Inputs all = commands_ ? commands_->hosts().inputs() : real::Inputs();
+  all.insert(server_->inputs.begin(), server_->inputs.end());
+  return real::named_from(scenario().program->folder, all);
+}
+
+void ServerCluster::add_to(scenarios::RunResult& result) const {
+  result.inputs = inputs();
+  // The function check runs on the machine.
+  result.has_all_inputs =
+      !has_script_clients() || !file().checks(scenario().workloads.front().kind);
+  if (commands_) result.logs = commands_->hosts().outputs();
 }
 
 std::map<std::string, std::string> ServerCluster::further_files() const {
-  std::map<std::string, std::string> files;
-  if (commands_) files = commands_->logs();
-  for (const auto& [name, hash] : inputs())
-    files[scenarios::kInputsFile] += hex16(hash) + "\t" + for_terminal(name) + "\n";
-  return files;
+  return commands_ ? commands_->logs() : std::map<std::string, std::string>();
 }
 
 }  // namespace plumbline::servers

@@ -1,19 +1,19 @@
 #include "scenarios/servers/variables.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <map>
 #include <set>
-#include <sstream>
 
-#include "nodes/base/for_terminal.h"
 #include "real/harness/node_process.h"
 #include "real/harness/server/server_file.h"
+#include "real/inputs/variables.h"
+#include "scenarios/programs/settle.h"
 #include "scenarios/programs/supervisor/environment.h"
+#include "scenarios/run/checkout.h"
 
 namespace plumbline::servers {
 namespace {
@@ -22,15 +22,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* kOwnPrograms = "PLUMBLINE_BIN";
 
-// A word has letters, digits and those of `others`.
-std::set<std::string> words_in(std::string text, std::string_view others) {
-  const auto separates = [&](char c) {
-    return std::isalnum(c & 0xff) == 0 && others.find(c) == std::string_view::npos;
-  };
-  std::ranges::replace_if(text, separates, ' ');
-  std::istringstream words(text);
-  return {std::istream_iterator<std::string>(words), {}};
-}
+using real::words_in;
 
 // Empty for a compiled program, whose libraries name many variables.
 std::string source_in(const fs::path& path) {
@@ -59,21 +51,20 @@ std::string text_with_named_files(const fs::path& script) {
   return all;
 }
 
-// Plumbline or the shell sets it, or it describes the user's session.
+// Plumbline sets the names of this list.
 bool is_not_inherited(const std::string& name) {
   static const std::set<std::string> kNames = words_in(
-      "NODE HOST HOSTS HERE DATA PORT OTHER_MEMBERS JOINS WORKLOAD KEYS CLIENT_ID SEED TMPDIR "
-      "NODE_RESTARTS HOSTNAME PATH HOME PWD OLDPWD SHLVL USER LOGNAME TERM LANG TZ CI",
+      "NODE HOST HOSTS HERE DATA PORT OTHER_MEMBERS JOINS WORKLOAD KEYS CLIENT_ID SEED "
+      "NODE_RESTARTS",
       "_");
-  return kNames.contains(name) || name.starts_with("LC_") || name.starts_with("MALLOC_") ||
-         std::ranges::none_of(name, [](char c) { return std::isupper(c & 0xff) != 0; });
+  return kNames.contains(name) || real::is_of_session(name);
 }
 
 }  // namespace
 
 std::vector<std::string> record_variables(scenarios::ProgramSpec& program) {
   scenarios::ServerSpec& server = *program.server;
-  const std::string& command = program.command.front();
+  const std::string command = scenarios::in_folder(program, program.folder).command.front();
   std::set<std::string> names = words_in(
       server.is_launched ? command : text_with_named_files(fs::path(program.folder) / command),
       "_");
@@ -83,14 +74,15 @@ std::vector<std::string> record_variables(scenarios::ProgramSpec& program) {
     values[one.substr(0, one.find('='))] = one.substr(one.find('=') + 1);
   for (const std::string& name : names) {
     const char* const value = std::getenv(name.c_str());
-    if (value != nullptr && !is_not_inherited(name)) values[name] = value;
+    // A replay has the recorded variables of runtimes, even those that the script names.
+    if (value != nullptr && !is_not_inherited(name) && !real::locates_runtime(name))
+      values[name] = value;
   }
   std::vector<std::string> all;
   server.variables.clear();
   for (const auto& [name, value] : values) {
     all.push_back(name + "=" + value);
-    if (!harness::is_secret(name, value) && for_terminal(value) == value)
-      server.variables.push_back(all.back());
+    if (real::is_recordable(all.back())) server.variables.push_back(all.back());
   }
   if (names.contains(kOwnPrograms) && !values.contains(kOwnPrograms))
     all.push_back(kOwnPrograms + ("=" + fs::path(harness::this_program()).parent_path().string()));
@@ -98,8 +90,10 @@ std::vector<std::string> record_variables(scenarios::ProgramSpec& program) {
 }
 
 // Scripts are written for root, whose PATH has the folders of servers.
-std::vector<std::string> variables_of_runtimes() {
-  std::vector<std::string> variables = programs::program_environment();
+std::vector<std::string> variables_of_runtimes(const scenarios::ProgramSpec& program) {
+  std::vector<std::string> variables = program.variables.empty()
+                                           ? programs::program_environment()
+                                           : programs::environment_of(program);
   for (std::string& one : variables) {
     if (one.starts_with("PATH=")) one += ":/usr/sbin:/sbin";
   }

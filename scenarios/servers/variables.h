@@ -13,6 +13,6 @@ namespace plumbline::servers {
 // has recorded. The program then records them, but for secrets.
 std::vector<std::string> record_variables(scenarios::ProgramSpec& program);
 
-std::vector<std::string> variables_of_runtimes();
+std::vector<std::string> variables_of_runtimes(const scenarios::ProgramSpec& program = {});
 
 }  // namespace plumbline::servers

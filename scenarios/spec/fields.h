@@ -348,6 +348,10 @@ void fields(V& v, ProgramSpec& s) {
   v("as_maelstrom", s.as_maelstrom,
     {.doc = "Use the rules of maelstrom test where they differ from those of sim --bin."});
   v("server", s.server, {.doc = "The command is the script of an unchanged server."});
+  v("variables", s.variables,
+    {.doc = "NAME=VALUE. A saved run has those that the program got from its shell."});
+  v("files", s.files, {.doc = "Files of the program, by which a saved run finds its checkout."});
+  v("shown_as", s.shown_as, {.doc = "Path under which the program sees its folder."});
 }
 
 template <class V>

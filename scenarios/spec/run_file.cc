@@ -45,6 +45,12 @@ void fields(V& v, NeighbourCounts& s) {
   v("failed", s.failed, {.doc = "Numbers of those that failed.", .low = 1, .high = 10'000});
 }
 
+template <class V>
+void fields(V& v, LogHash& s) {
+  v("log", s.log, {.doc = "Name of a node or of a log.", .required = true});
+  v("hash", s.hash, {.doc = "Hash of all that was printed to it.", .required = true});
+}
+
 namespace {
 
 constexpr std::int64_t kFormat = 1;
@@ -64,6 +70,7 @@ void fields(V& v, Document& s) {
   v("plant", run.plant, {.doc = "Injected bug that was on."});
   v("build", run.build, {.doc = "Build that made the run."});
   v("trace_hash", run.trace_hash, {.doc = "Hash of all trace records."});
+  v("logs", run.logs, {.doc = "What the programs have printed."});
   v("verdict", run.verdict, {.doc = "Verdict of the run."});
   v("property", run.property, {.doc = "Invariant or guarantee that was violated."});
   v("identity", run.identity, {.doc = "What equal failures have in common."});

@@ -34,6 +34,14 @@ struct NeighbourCounts {
   std::vector<std::uint32_t> failed;  // their numbers, from 1
 };
 
+// All that the programs of a run have printed to one log.
+struct LogHash {
+  std::string log;  // "n0", "nodes/n1.log"
+  std::string hash;
+
+  friend bool operator==(const LogHash&, const LogHash&) = default;
+};
+
 // run.json: one run, complete. The scenario is a drawn one, so scenario, seed, overrides and
 // futures determine the run. Its outcome is kept for the comparison with a replay.
 struct RunFile {
@@ -55,6 +63,7 @@ struct RunFile {
   std::string reversed_by = {};  // of a regression: the plant that undoes its fix
   // The run differs from the one that was saved. `trace_hash` is empty then.
   bool is_edited = false;
+  std::vector<LogHash> logs = {};  // of a program, sorted
 };
 
 // Errors as of load_scenario().

@@ -342,6 +342,15 @@ struct ProgramSpec {
   std::optional<std::int64_t> fault_interval_ms = {};
   bool as_maelstrom = false;
   std::optional<ServerSpec> server = {};
+  // The system records these three, so that the run repeats in another shell and checkout.
+  std::vector<std::string> variables = {};  // NAME=VALUE
+  std::vector<std::string> files = {};      // some that it reads, from `folder`
+  std::string shown_as = {};                // the path that `folder` has for it, if that differs
+  // No file has the following.
+  // The caller sets it to test the program that the shell's variables lead to, and not to replay.
+  bool follows_shell = false;
+  std::vector<std::string> unrecorded_variables = {};      // such as secrets
+  std::map<std::string, std::uint64_t> start_inputs = {};  // see real/inputs/inputs.h
 
   friend bool operator==(const ProgramSpec&, const ProgramSpec&) = default;
 };

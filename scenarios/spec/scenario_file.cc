@@ -94,7 +94,13 @@ std::string scenario_schema() {
 }
 
 std::uint64_t scenario_hash(const Scenario& scenario) {
-  return hash_bytes(dump_json(Writer::write_object(scenario)));
+  Json json = Writer::write_object(scenario);
+  // Shards may run in other checkouts and shells. These members belong to the inputs of a run.
+  if (scenario.program) {
+    for (const char* name : {"folder", "variables", "files", "shown_as"})
+      json["program"].erase(name);
+  }
+  return hash_bytes(dump_json(json));
 }
 
 std::string scenario_hash_text(const Scenario& scenario) { return hex16(scenario_hash(scenario)); }

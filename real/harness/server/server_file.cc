@@ -1,9 +1,7 @@
 #include "real/harness/server/server_file.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
-#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -61,14 +59,6 @@ Result<std::string> run_on_machine(const std::string& commands) {
 }
 
 }  // namespace
-
-bool is_secret(const std::string& name, const std::string& value) {
-  constexpr std::array kSecrets = {"PASS", "PWD", "SECRET", "TOKEN", "KEY", "AUTH", "CRED"};
-  return value.find('@') != std::string::npos ||  // as in a URL with a password
-         std::ranges::any_of(kSecrets, [&](const char* part) {
-           return ::strcasestr(name.c_str(), part) != nullptr;
-         });
-}
 
 // Only the shell knows what a script defines. It prints a folder that stands for those of a host,
 // the functions and each variable, with a zero byte between them.
@@ -131,7 +121,7 @@ Result<ServerFile> ServerFile::read_with(const std::string& path, const Reading&
   ServerFile file;
   for (const std::string& one : reading.variables) file.variables_ += " " + quote_for_shell(one);
   file.has_targets_ = reading.has_targets;
-  file.path_ = std::filesystem::absolute(path).string();
+  file.path_ = std::filesystem::absolute(reading.shown_path.empty() ? path : reading.shown_path);
   for (const std::string& line : *lines) file.text_ += line + "\n";
   if (file.text_.size() > kServerFileBytesMax)
     return Error{Errc::kInvalid, path + " has more than 24 KiB; move its client to another file"};

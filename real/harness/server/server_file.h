@@ -9,6 +9,7 @@
 
 #include "real/harness/process_tree.h"
 #include "real/harness/server/declarations.h"
+#include "real/inputs/variables.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline::harness {
@@ -31,6 +32,7 @@ class ServerFile {
     std::optional<std::string> text = {};     // in place of the file
     // Runs commands of the shell, and returns their output. By default, on this machine.
     std::function<Result<std::string>(const std::string&)> run = {};
+    std::string shown_path = {};  // of the file for its commands, if that is another one
   };
   static Result<ServerFile> read_with(const std::string& path, const Reading& reading);
 
@@ -69,7 +71,6 @@ class ServerFile {
   bool has_targets_ = false;
 };
 
-// Whether the name or the value of a variable suggests that no report may show it.
-bool is_secret(const std::string& name, const std::string& value);
+using real::is_secret;
 
 }  // namespace plumbline::harness

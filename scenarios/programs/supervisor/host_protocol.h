@@ -33,7 +33,8 @@ struct Note {
 // The verbs of kProcesses. `id` names a command, unless the comment differs.
 enum class ProcessVerb : std::uint8_t {
   // To the supervisor.
-  kOpen,         // the first note of a run; a: servers; bytes: list of host folders
+  kOpen,         // the first note of a run; a: servers; text: a FolderView as a list, or
+                 // none; bytes: list of host folders
   kStep,         // the first note of a step; id: node; a: monotonic time; b: wall time
   kBoot,         // the second note of a host's first step; id: seed
   kShutDown,     // the second note of its last step
@@ -49,7 +50,7 @@ enum class ProcessVerb : std::uint8_t {
   kLog,          // bytes
   kInputRead,    // a: number of bytes
   kEnded,        // a: status
-  kMachineFile,  // text: a path that a program has tried to read
+  kMachineFile,  // text: a path that a program has used; see traced/inputs.h
   kDone,         // the last note of a step; id: hash of all system calls; a: next deadline, or -1
   kStopped,      // the last note of a run; text: kind; bytes: text
 };

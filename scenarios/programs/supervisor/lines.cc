@@ -7,6 +7,7 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/base/percent.h"
 #include "nodes/base/quote_json.h"
 
 namespace plumbline::programs::supervisor {
@@ -32,6 +33,15 @@ std::string_view take_json(std::string_view& text) {
   while (taken.starts_with(' ')) taken.remove_prefix(1);
   while (taken.ends_with(' ')) taken.remove_suffix(1);
   return taken;
+}
+
+// A path need not be UTF-8, so it has percent coding.
+std::string inputs_member(const std::vector<std::string>& paths) {
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '%'; };
+  std::string list;
+  for (const std::string& path : paths)
+    list += (list.empty() ? "" : ",") + quote_json(encode_percent_except(path, is_plain));
+  return list.empty() ? "" : R"(,"inputs":[)" + list + "]";
 }
 
 }  // namespace
@@ -81,18 +91,20 @@ Step parse_step(std::string_view line) {
   return step;
 }
 
-std::string done_line(std::optional<std::int64_t> wake_ns, std::string_view unfinished) {
+std::string done_line(std::optional<std::int64_t> wake_ns, std::string_view unfinished,
+                      const std::vector<std::string>& inputs) {
   // The mark tells this line from one that the program has written itself.
   std::string line = R"({"done":true,"supervised":true)";
   if (wake_ns) line += fmt::format(R"(,"wake_ns":{})", *wake_ns);
   if (!unfinished.empty()) {
     line += R"(,"unfinished":)" + quote_json(unfinished.substr(0, kUnfinishedBytesMax));
   }
-  return line + "}\n";
+  return line + inputs_member(inputs) + "}\n";
 }
 
-std::string stopped_line(const Stopped& stopped) {
-  return fmt::format(R"({{"stopped":"{}","text":{}}})", stopped.kind, quote_json(stopped.text)) +
+std::string stopped_line(const Stopped& stopped, const std::vector<std::string>& inputs) {
+  return fmt::format(R"({{"stopped":"{}","text":{}{}}})", stopped.kind, quote_json(stopped.text),
+                     inputs_member(inputs)) +
          "\n";
 }
 

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <optional>
+#include <utility>
 
 #include "scenarios/programs/supervisor/host_protocol.h"
 #include "scenarios/programs/supervisor/lines.h"
@@ -24,9 +25,15 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
     Children children(hang_after);
     Program program(command, *step, children);
     for (; step; step = read_step(buffer)) {
-      program.run(*step);
+      try {
+        program.run(*step);
+      } catch (const Stopped& stopped) {
+        write_all(STDOUT_FILENO, stopped_line(stopped, program.new_inputs));
+        return 1;
+      }
       write_all(STDOUT_FILENO,
-                done_line(program.next_deadline(), program.streams.standard.at(0).unfinished()));
+                done_line(program.next_deadline(), program.streams.standard.at(0).unfinished(),
+                          std::exchange(program.new_inputs, {})));
     }
     return 0;
 #else

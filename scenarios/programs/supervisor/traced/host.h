@@ -2,7 +2,6 @@
 
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -40,15 +39,13 @@ struct Host {
   std::uint64_t seed;
   std::vector<Note> notes = {};                     // for the simulator, at the end of the step
   std::vector<std::unique_ptr<Model>> models = {};  // in the order of Note::Topic
-  std::set<std::string> machine_files = {};         // that the simulator knows of
   bool has_signalfd = false;                        // which only its own process can poll
 };
 
 // hosts_loop.cc: answers `open` and each later step. Returns the exit status.
 int serve_hosts(const Note& open);
 
-// process_model.cc: commands, and what they read of the machine.
+// process_model.cc: commands.
 std::unique_ptr<Model> make_process_model(Host& host);
-void note_executable(Host& host, const Thread& thread);
 
 }  // namespace plumbline::programs::supervisor

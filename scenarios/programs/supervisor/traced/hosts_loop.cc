@@ -77,6 +77,10 @@ class AllHosts {
                     [](const Note& note) { return !has_verb(note, ProcessVerb::kLog); });
       host.notes.push_back(stopped_note(stopped));
     }
+    for (std::string& path : std::exchange(host.program.new_inputs, {})) {
+      host.notes.insert(host.notes.end() - 1,
+                        process_note(ProcessVerb::kMachineFile, {.text = std::move(path)}));
+    }
     children_.end_step();
     return std::exchange(host.notes, {});
   }
@@ -114,6 +118,8 @@ int serve_hosts(const Note& open) {
   std::signal(SIGPIPE, SIG_IGN);
   try {
     leave_machine(open.a);
+    if (const std::vector<std::string> view = split_list(open.text); !view.empty())
+      show_checkout({view.at(0), view.at(1)});
     AllHosts hosts(open);
     send_notes(STDIN_FILENO, {process_note(ProcessVerb::kDone)});
     for (std::vector<Note> notes; !(notes = receive_notes(STDIN_FILENO)).empty();)

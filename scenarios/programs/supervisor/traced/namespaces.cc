@@ -189,6 +189,13 @@ void leave_machine(std::int64_t servers) {
   mount_names(servers);
 }
 
+void show_checkout(const real::FolderView& view) {
+  // This works only in the folders that belong to the run, such as /tmp, and keeps them writable.
+  std::error_code ignored;
+  fs::create_directories(view.shown, ignored);
+  require(real::mount_view(view), "mount " + view.shown);
+}
+
 Namespaces::Namespaces()
     : namespaces_{hold("/proc/self/ns/mnt"), hold("/proc/self/ns/net"), hold("/proc/self/ns/ipc")},
       root_(hold("/")) {}

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "real/inputs/folder_view.h"
 #include "scenarios/programs/supervisor/traced/descriptor.h"
 
 namespace plumbline::programs::supervisor {
@@ -13,6 +14,8 @@ namespace plumbline::programs::supervisor {
 bool enter_user_namespace();
 // Also mounts what all hosts share. Throws Stopped.
 void leave_machine(std::int64_t servers);
+// After that. Throws Stopped.
+void show_checkout(const real::FolderView& view);
 
 // Keeps the namespaces for mounts, network and IPC in which it was constructed.
 class Namespaces {

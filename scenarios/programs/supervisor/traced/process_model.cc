@@ -1,12 +1,8 @@
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include <algorithm>
-#include <filesystem>
 #include <map>
-#include <set>
 
 #include "nodes/base/assert.h"
 #include "scenarios/programs/supervisor/traced/calls.h"
@@ -14,14 +10,6 @@
 
 namespace plumbline::programs::supervisor {
 namespace {
-
-void note_machine_file(Host& host, const std::string& path) {
-  for (const char* own : {"/run/", "/proc/", "/sys/", "/dev/"}) {
-    if ((path + "/").starts_with(own) && !path.starts_with("/dev/shm/")) return;
-  }
-  if (std::ranges::count(kNameFiles, path) == 0 && host.machine_files.insert(path).second)
-    host.notes.push_back(process_note(ProcessVerb::kMachineFile, {.text = path}));
-}
 
 class ProcessModel : public Model {
  public:
@@ -72,8 +60,6 @@ class ProcessModel : public Model {
     }
     if (call.number == SYS_chdir) return false;
     refuse_named_pipe(thread, AT_FDCWD, path);
-    if (call.number != SYS_creat && (call.args[index + 1] & (O_WRONLY | O_TRUNC | O_PATH)) == 0)
-      note_machine_file(host_, path);
     return false;
   }
 
@@ -100,12 +86,6 @@ class ProcessModel : public Model {
 
 std::unique_ptr<Model> make_process_model(Host& host) {
   return std::make_unique<ProcessModel>(host);
-}
-
-void note_executable(Host& host, const Thread& thread) {
-  std::error_code error;
-  note_machine_file(
-      host, std::filesystem::read_symlink(fmt::format("/proc/{}/exe", thread.tid()), error));
 }
 
 }  // namespace plumbline::programs::supervisor

@@ -17,6 +17,7 @@
 #include "scenarios/programs/supervisor/environment.h"
 #include "scenarios/programs/supervisor/traced/calls.h"
 #include "scenarios/programs/supervisor/traced/host.h"
+#include "scenarios/programs/supervisor/traced/inputs.h"
 #include "scenarios/programs/supervisor/traced/launch.h"
 
 namespace plumbline::programs::supervisor {
@@ -24,6 +25,8 @@ namespace {
 
 // Linux has no ids this large, so an id of the program never names a real process.
 constexpr ThreadId kIdMin = 5'000'000;
+// A thread that makes more lookups in a row waits for a file, so the time has to pass.
+constexpr int kLookupsMax = 4'096;
 
 pid_t real_parent_of(pid_t process) {
   const std::vector<std::string> fields = stat_fields_of(process);
@@ -194,10 +197,17 @@ void Program::on_call(Thread& thread) {
   if (!std::exchange(thread.traps_cpuid, true)) return trap_cpuid(thread);
   const Call call = thread.call();
   scheduler.begin_call();
-  if (host != nullptr) {
+  // Lookups take no time and count in no hash, so that one more moves no later event.
+  const bool is_lookup = note_path_of_call(*this, thread, call);
+  thread.lookups_in_a_row = is_lookup ? std::min(thread.lookups_in_a_row + 1, kLookupsMax) : 0;
+  if (is_lookup && thread.lookups_in_a_row < kLookupsMax) {
+    scheduler.make_call_instant();
+  } else if (host != nullptr) {
     if (std::exchange(thread.last_call, call.number) != call.number) thread.repeats_of_call = -1;
     ++thread.repeats_of_call;
     hash_of_calls = combine(combine(hash_of_calls, thread.id), call.number);
+  }
+  if (host != nullptr) {
     for (const auto& model : host->models) {
       if (model->handle(thread, call)) return;
     }
@@ -257,7 +267,7 @@ void Program::on_exec(Thread& thread) {
   for (Identity* ids : {&thread.settings.user, &thread.settings.group}) ids->saved = ids->effective;
   streams.forget_files();
   prepare_executable(*this, thread);
-  if (host != nullptr) note_executable(*host, thread);
+  note_executable(*this, thread);
 
   scheduler.wake({Event::kExec, thread.process});
   scheduler.wake({Event::kFiles});

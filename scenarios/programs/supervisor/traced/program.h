@@ -63,6 +63,7 @@ struct Thread : Tracee {
   int death_signal = 0;
   Nanos cpu_time_of_ended = 0;  // in the first thread: of the other threads that have ended
   CommandId command = 0;
+  int lookups_in_a_row = 0;
   // Only on a host.
   Nanos started = 0;
   long last_call = -1;
@@ -150,6 +151,8 @@ class Program {
   std::set<std::string> warnings;       // that are in the log already
   CommandId running_command = 0;
   std::uint64_t hash_of_calls = 0;
+  std::set<std::string> known_inputs;   // see inputs.h
+  std::vector<std::string> new_inputs;  // those of them that the simulator has not got yet
 
  private:
   struct Ids {

@@ -1,0 +1,1 @@
+plumbline_room(real_inputs DEPS nodes_base)

@@ -1,0 +1,88 @@
+#include "real/inputs/variables.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <cstdlib>
+#include <cstring>
+#include <iterator>
+#include <map>
+#include <sstream>
+
+#include "nodes/base/for_terminal.h"
+#include "nodes/base/hash.h"
+
+namespace plumbline::real {
+
+std::vector<std::string> variables_of_shell() {
+  std::vector<std::string> variables;
+  for (char** one = environ; *one != nullptr; ++one) variables.emplace_back(*one);
+  if (std::getenv("PATH") == nullptr) variables.emplace_back("PATH=/usr/local/bin:/usr/bin:/bin");
+  std::ranges::sort(variables);
+  return variables;
+}
+
+std::vector<std::string> overridden(const std::vector<std::string>& variables,
+                                    const std::vector<std::string>& overrides) {
+  std::map<std::string, std::string> by_name;
+  for (const auto* list : {&variables, &overrides}) {
+    for (const std::string& one : *list) by_name[name_of_variable(one)] = one;
+  }
+  std::vector<std::string> all;
+  for (const auto& [name, one] : by_name) all.push_back(one);
+  return all;
+}
+
+bool locates_runtime(const std::string& name) {
+  constexpr std::string_view kPrefixes[] = {
+      "PATH=",        "HOME=",       "LD_LIBRARY_PATH=", "PYTHONPATH=",  "PYTHONHOME=",
+      "VIRTUAL_ENV=", "PYENV_ROOT=", "PYENV_VERSION=",   "NODE_PATH=",   "NODENV_",
+      "NVM_DIR=",     "VOLTA_HOME=", "RUBYLIB=",         "GEM_",         "BUNDLE_",
+      "RBENV_",       "JAVA_HOME=",  "CLASSPATH=",       "DOTNET_ROOT=", "ASDF_",
+      "MISE_",        "ERL_LIBS="};
+  return std::ranges::any_of(kPrefixes, [&](auto one) { return (name + "=").starts_with(one); });
+}
+
+bool is_of_session(const std::string& name) {
+  static const std::set<std::string> kNames =
+      words_in("TMPDIR HOSTNAME PATH HOME PWD OLDPWD SHLVL USER LOGNAME TERM LANG TZ CI", "_");
+  return kNames.contains(name) || name.starts_with("LC_") || name.starts_with("MALLOC_") ||
+         std::ranges::none_of(name, [](char c) { return std::isupper(c & 0xff) != 0; });
+}
+
+bool is_secret(const std::string& name, const std::string& value) {
+  constexpr std::array kSecrets = {"PASS", "PWD", "SECRET", "TOKEN", "KEY", "AUTH", "CRED"};
+  // As in a URL with a password, but not in /opt/python@3.
+  const bool has_login =
+      value.find('@') != std::string::npos && !(locates_runtime(name) && value.starts_with('/'));
+  return has_login || (name.starts_with("BUNDLE_") && name.find("__") != std::string::npos) ||
+         std::ranges::any_of(kSecrets, [&](const char* part) {
+           return ::strcasestr(name.c_str(), part) != nullptr;
+         });
+}
+
+bool is_recordable(const std::string& variable) {
+  const std::string name = name_of_variable(variable);
+  return !is_secret(name, variable.substr(std::min(variable.size(), name.size() + 1))) &&
+         for_terminal(variable) == variable;
+}
+
+void add_variables(const std::vector<std::string>& variables, Inputs& inputs) {
+  for (const std::string& one : variables) {
+    inputs["the variable " + name_of_variable(one)] =
+        is_recordable(one) ? hash_bytes(one) : kHiddenInput;
+  }
+}
+
+std::set<std::string> words_in(std::string text, std::string_view others) {
+  const auto separates = [&](char c) {
+    return std::isalnum(c & 0xff) == 0 && others.find(c) == std::string_view::npos;
+  };
+  std::ranges::replace_if(text, separates, ' ');
+  std::istringstream words(text);
+  return {std::istream_iterator<std::string>(words), {}};
+}
+
+}  // namespace plumbline::real

@@ -1,0 +1,60 @@
+#include "scenarios/programs/named_variables.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+#include "real/inputs/variables.h"
+
+namespace plumbline::programs {
+namespace {
+
+constexpr std::uintmax_t kSearchedBytesMax = 64 << 20;
+
+// Runtimes name these in each program, and the supervisor needs them as they are.
+bool is_kept_from_node(const std::string& name) {
+  return real::is_of_session(name) || real::locates_runtime(name) || name.starts_with("LD_") ||
+         name.starts_with("PLUMBLINE_") || name == "GOMAXPROCS" || name == "JAVA_TOOL_OPTIONS";
+}
+
+// A compiler may put its strings side by side, so there a name need not be a whole word.
+void move_named(const std::filesystem::path& file, std::vector<std::string>& from,
+                std::vector<std::string>& to) {
+  std::error_code error;
+  if (from.empty() || file_size(file, error) > kSearchedBytesMax) return;
+  std::string text = (std::ostringstream() << std::ifstream(file, std::ios::binary).rdbuf()).str();
+  const bool is_compiled = text.find('\0') != std::string::npos;
+  std::erase(text, '\0');  // of UTF-16
+  const std::set<std::string> words = real::words_in(is_compiled ? "" : text, "_");
+  std::erase_if(from, [&](const std::string& variable) {
+    const std::string name = real::name_of_variable(variable);
+    const bool is_named = is_compiled ? text.find(name) != std::string::npos : words.contains(name);
+    if (is_named) to.push_back(variable);
+    return is_named;
+  });
+}
+
+}  // namespace
+
+bool add_named_variables(scenarios::ProgramSpec& program, const real::Inputs& inputs) {
+  std::vector<std::string> others = real::variables_of_shell();
+  std::erase_if(others, [&](const std::string& one) {
+    return is_kept_from_node(real::name_of_variable(one)) ||
+           (!program.follows_shell && real::is_recordable(one));
+  });
+  std::vector<std::string> named;
+  for (const auto& [name, hash] : inputs) {
+    const bool is_own = !name.starts_with('/') || std::ranges::count(program.command, name) > 0;
+    if (is_own && real::is_file(name, hash))
+      move_named(std::filesystem::path(program.folder) / name, others, named);
+  }
+  const scenarios::ProgramSpec before = program;
+  for (const std::string& one : named) {
+    auto& list = real::is_recordable(one) ? program.variables : program.unrecorded_variables;
+    list = real::overridden(list, {one});
+  }
+  return program != before;
+}
+
+}  // namespace plumbline::programs

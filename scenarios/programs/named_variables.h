@@ -1,0 +1,13 @@
+#pragma once
+
+#include "real/inputs/inputs.h"
+#include "scenarios/spec/scenario.h"
+
+namespace plumbline::programs {
+
+// Gives a node the variables of the shell that its own files name. Those are the files among
+// `inputs` that lie in its checkout or that its command names. A replay takes only those that no
+// file records. Returns whether that has changed the program.
+bool add_named_variables(scenarios::ProgramSpec& program, const real::Inputs& inputs);
+
+}  // namespace plumbline::programs

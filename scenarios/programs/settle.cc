@@ -1,0 +1,132 @@
+#include "scenarios/programs/settle.h"
+
+#include <sys/utsname.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+
+#include "nodes/base/for_terminal.h"
+#include "nodes/base/hash.h"
+#include "real/inputs/variables.h"
+#include "scenarios/programs/supervisor/environment.h"
+#include "scenarios/run/checkout.h"
+
+namespace plumbline::programs {
+namespace {
+
+using scenarios::ProgramSpec;
+
+constexpr std::size_t kRecordedFilesMax = 8;
+
+struct Tried {
+  ProgramSpec program;
+  Trial trial;
+
+  bool reads_same_files(const Tried& other) const {
+    return trial.works && real::fingerprint_of_files(trial.inputs) ==
+                              real::fingerprint_of_files(other.trial.inputs);
+  }
+};
+
+bool is_of_runtime(const std::string& variable) {
+  return real::locates_runtime(real::name_of_variable(variable));
+}
+
+// The shell's variables of runtimes: those that a file may have, or the others.
+std::vector<std::string> runtimes_of_shell(bool are_recordable) {
+  std::vector<std::string> variables = real::variables_of_shell();
+  std::erase_if(variables, [&](const std::string& one) {
+    return !is_of_runtime(one) || real::is_recordable(one) != are_recordable;
+  });
+  return variables;
+}
+
+ProgramSpec with_runtimes_of_shell(ProgramSpec program, bool has_record) {
+  if (has_record) std::erase_if(program.variables, is_of_runtime);
+  program.variables = real::overridden(runtimes_of_shell(true), program.variables);
+  return program;
+}
+
+// By these files, another checkout is recognised. Those that the command names come first.
+std::vector<std::string> files_in_folder(const ProgramSpec& program, const real::Inputs& inputs) {
+  std::vector<std::string> files;
+  for (const auto& [name, hash] : inputs) {
+    if (!name.starts_with('/') && real::is_file(name, hash) && for_terminal(name) == name)
+      files.push_back(std::filesystem::path(name).lexically_normal());
+  }
+  std::ranges::sort(files);
+  files.erase(std::unique(files.begin(), files.end()), files.end());
+  const auto is_named = [&](const std::string& file) {
+    return std::ranges::any_of(program.command,
+                               [&](const std::string& word) { return word.ends_with(file); });
+  };
+  if (std::ranges::any_of(files, is_named)) std::erase_if(files, std::not_fn(is_named));
+  files.resize(std::min(files.size(), kRecordedFilesMax));
+  return files;
+}
+
+}  // namespace
+
+Status settle_program(ProgramSpec& program, std::string_view origin, const TryProgram& try_out) {
+  const auto tried = [&](ProgramSpec candidate) {
+    Trial trial = try_out(candidate);
+    return Tried{std::move(candidate), std::move(trial)};
+  };
+  const bool has_record = std::ranges::any_of(
+      program.variables, [](const std::string& one) { return one.starts_with("PATH="); });
+  program.follows_shell = program.follows_shell || !has_record;
+  program.unrecorded_variables = runtimes_of_shell(false);
+  const std::string folder = scenarios::choose_folder(program, origin);
+  const ProgramSpec here = scenarios::in_folder(program, folder);
+  const ProgramSpec of_shell = with_runtimes_of_shell(here, has_record);
+
+  // A replay prefers the recorded variables. A test of today's program needs a reason to use them.
+  Tried best = tried(program.follows_shell ? of_shell : here);
+  bool uses_record = has_record && (!program.follows_shell || of_shell == here);
+  if (has_record && of_shell != here && program.follows_shell == best.trial.works.ok()) {
+    Tried other = tried(program.follows_shell ? here : of_shell);
+    if (program.follows_shell ? other.reads_same_files(best) : other.trial.works.ok()) {
+      best = std::move(other);
+      uses_record = !uses_record;
+    }
+  }
+  if (!best.trial.works) return best.trial.works;
+
+  // The program could reach the former checkout by a path such as ../lib, so its files must agree.
+  ProgramSpec shown = uses_record ? program : with_runtimes_of_shell(program, has_record);
+  if (shown.shown_as.empty()) shown.shown_as = program.folder;
+  shown.folder = folder;
+  if (shown.shown_as.starts_with('/') && shown.shown_as != "/" && shown.shown_as != folder) {
+    if (Tried other = tried(shown); other.reads_same_files(best)) best = std::move(other);
+  }
+  program = std::move(best.program);
+  program.files = files_in_folder(program, best.trial.inputs);
+  program.fingerprint = real::fingerprint_of_files(best.trial.inputs);
+  program.start_inputs = std::move(best.trial.inputs);
+  return {};
+}
+
+std::vector<std::string> environment_of(const ProgramSpec& program) {
+  return real::overridden(real::overridden(fixed_variables(), program.unrecorded_variables),
+                          program.variables);
+}
+
+real::Inputs settings_of(const ProgramSpec& program) {
+  real::Inputs inputs;
+  real::add_variables(environment_of(program), inputs);
+  for (std::uint64_t& hash = inputs["the command"]; const std::string& word : program.command)
+    hash = hash_bytes(word, hash);
+  inputs["the working directory"] =
+      hash_bytes(program.shown_as.empty() ? program.folder : program.shown_as);
+  utsname names{};
+  ::uname(&names);
+  inputs["the kernel"] = hash_name(names.release);
+  std::ifstream processors("/proc/cpuinfo");
+  std::string line;
+  while (std::getline(processors, line) && !line.starts_with("model name")) continue;
+  inputs["the processor"] = hash_bytes(line);
+  return inputs;
+}
+
+}  // namespace plumbline::programs

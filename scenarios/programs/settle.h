@@ -1,0 +1,33 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "nodes/base/result.h"
+#include "real/inputs/inputs.h"
+#include "scenarios/spec/scenario.h"
+
+namespace plumbline::programs {
+
+// A short run of a program before its seeds.
+struct Trial {
+  Status works;
+  real::Inputs inputs = {};  // also if it has failed
+};
+// It may add variables to the program.
+using TryProgram = std::function<Trial(scenarios::ProgramSpec&)>;
+
+// Decides where the program of the file `origin` runs, and with which variables. It runs in the
+// user's checkout. As far as it then reads the same files, it sees the recorded path and the
+// recorded variables, so that the run repeats. Errors: those of its trial.
+Status settle_program(scenarios::ProgramSpec& program, std::string_view origin,
+                      const TryProgram& try_out);
+
+// All variables of a settled program, sorted.
+std::vector<std::string> environment_of(const scenarios::ProgramSpec& program);
+// The inputs that are no paths: its command, its variables, the kernel and the processor.
+real::Inputs settings_of(const scenarios::ProgramSpec& program);
+
+}  // namespace plumbline::programs

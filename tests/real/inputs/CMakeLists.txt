@@ -1,0 +1,1 @@
+plumbline_tests(test_real_inputs DEPS real_inputs)

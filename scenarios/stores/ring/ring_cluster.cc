@@ -36,6 +36,14 @@ std::vector<NodeId> owners_by_definition(const hash_ring::Record& record,
   return owners;
 }
 
+// After a loss of power, such a disk lacks synced data, and the node is right to give up the rest.
+bool has_lied(const SimCluster& cluster, NodeId node) {
+  return std::ranges::any_of(cluster.fault_periods(), [&](const FaultPeriod& period) {
+    return period.fault.kind == FaultKind::kDiskLies &&
+           std::ranges::count(period.fault.nodes, node.value) > 0;
+  });
+}
+
 // Each node is asked for other keys in each epoch.
 std::optional<std::string> find_misplaced_key(const ring::Node& node) {
   const ring::Options& options = node.options();
@@ -155,7 +163,8 @@ void RingCluster::check_health(NodeId node, const ring::LocalKVRepo& local) {
   if (local.stamp() == 0) return;
   if (local.state().whole) {
     were_whole_.insert(node);
-  } else if (were_whole_.contains(node) && !may_refill_.contains(node) && !disk_was_damaged(node)) {
+  } else if (were_whole_.contains(node) && !may_refill_.contains(node) && !disk_was_damaged(node) &&
+             !has_lied(*this, node)) {
     fail("healthy-member-stays",
          name_of(node) + " gives up its data, although nothing has happened to its disk");
   }

@@ -6,7 +6,8 @@
 
 namespace plumbline {
 
-// Writes \xNN for bytes that are not UTF-8, and for control characters other than tab and line end.
+// Writes \xNN for bytes that are not UTF-8, for control characters other than tab and line end, and
+// for characters that reorder text.
 std::string for_terminal(BytesView bytes);
 
 }  // namespace plumbline

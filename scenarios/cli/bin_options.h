@@ -8,7 +8,7 @@ namespace plumbline::cli {
 inline constexpr const char* kBinOptionsGroup = "A program in any language";
 
 // What `sim --bin` and `maelstrom test` share. `given` has the defaults, and outlives the command.
-// REQUIRES: the command has --bin and --seeds.
+// REQUIRES: the command has --bin.
 void add_shared_bin_options(CLI::App& command, BinArguments& given);
 
 // For Program::add_bin_options.

@@ -2,7 +2,6 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <filesystem>
 #include <iterator>
@@ -11,9 +10,12 @@
 
 #include "checker/history/names.h"
 #include "nodes/base/for_terminal.h"
+#include "scenarios/cli/shared_options.h"
 #include "scenarios/programs/program_system.h"
 #include "scenarios/programs/workloads.h"
+#include "scenarios/run/checkout.h"
 #include "scenarios/spec/fault_kinds.h"
+#include "scenarios/workload/generators.h"
 
 namespace plumbline::cli {
 namespace {
@@ -31,6 +33,7 @@ std::vector<std::string> command_of(const std::string& bin) {
   std::istringstream text(bin);
   std::vector<std::string> words(std::istream_iterator<std::string>(text), {});
   if (words.empty() || std::filesystem::exists(bin, error)) words = {bin};
+  for (std::string& word : words) word = scenarios::relative_to_current_folder(word);
   if (words[0].find('/') == bin.npos && std::filesystem::is_regular_file(words[0], error))
     words[0].insert(0, "./");
   return words;
@@ -39,23 +42,26 @@ std::vector<std::string> command_of(const std::string& bin) {
 Result<scenarios::WorkloadSpec> workload_of(const BinArguments& arguments) {
   std::vector<std::string_view> names;
   for (const programs::WorkloadInfo& one : programs::kWorkloads) names.push_back(one.name);
-  if (std::ranges::count(names, arguments.workload) == 0)
+  if (std::ranges::count(names, arguments.workload) == 0) {
+    for (const scenarios::GeneratorInfo& one : scenarios::generators()) {
+      if (workload_for_nodes(one.name) != one.name) names.emplace_back(one.name);
+    }
+    if (scenarios::generator_named(arguments.workload) != nullptr)
+      return refuse_option("--workload " + arguments.workload +
+                           ": Maelstrom's protocol has no such requests; use --server");
     return refuse_option("--workload: " +
                          checker::unknown_name("workload", arguments.workload, names));
-  const std::string_view text = arguments.concurrency;
-  std::uint16_t number = 0;
-  const std::string_view unit(std::from_chars(text.begin(), text.end(), number).ptr, text.end());
-  const std::int64_t clients = number * (unit == "n" ? arguments.nodes : unit.empty() ? 1 : 0);
-  if (clients < 1 || clients > 500)
-    return refuse_option("--concurrency " + arguments.concurrency +
-                         ": give 1 to 500 clients, as 6, or as 2n for two at each node");
+  }
+  const Result<std::int64_t> count = parse_clients(arguments.concurrency, arguments.nodes, 500);
+  if (!count) return count.error();
+  const std::int64_t clients = *count;
   if (!(arguments.rate >= 0)) return refuse_option("--rate: give a number of requests a second");
   const double operations = std::ceil(arguments.rate * static_cast<double>(arguments.seconds) /
                                       static_cast<double>(clients));
   if (operations > kOperationsOfClientMax)
     return refuse_option(
-        "--rate and --time-limit give each client more than 1,000,000 requests; lower one, or "
-        "raise --concurrency");
+        "--rate and --time give each client more than 1,000,000 requests; lower one, or "
+        "raise --clients");
   const std::int64_t quick_ms =
       std::max<std::int64_t>(1'000, 10 * arguments.latency_ms.value_or(0));
   scenarios::WorkloadSpec spec{.kind = arguments.workload,
@@ -81,19 +87,17 @@ Status add_faults(const BinArguments& arguments, scenarios::Scenario& scenario) 
   for (const std::string& name : arguments.faults) {
     if (name == "none" || name == kEqualClocks) continue;
     const auto kind = scenarios::fault_kind_named(name);
-    if (!kind) return refuse_option("--nemesis: " + checker::unknown_name("fault", name, names));
+    if (!kind) return refuse_option("--faults: " + checker::unknown_name("fault", name, names));
     if (arguments.program.as_maelstrom && !programs::is_of_maelstrom(*kind))
       return refuse_option(
-          "--nemesis " + name +
+          "--faults " + name +
           ": Maelstrom has only partition, kill and pause; use sim --bin for other faults");
     if (arguments.program.as_maelstrom && arguments.nodes < shape_of(*kind).nodes_min()) continue;
     if (const std::uint32_t needed = shape_of(*kind).nodes_min(); arguments.nodes < needed)
-      return refuse_option("--nemesis " + name + " needs at least --nodes " +
+      return refuse_option("--faults " + name + " needs at least --nodes " +
                            std::to_string(needed));
     kinds.insert(*kind);
   }
-  if (std::isnan(arguments.fault_interval))
-    return refuse_option("--nemesis-interval nan: give a number of seconds");
   if (kinds.empty() && (!arguments.faults.empty() || arguments.nodes == 1)) return {};
   if (arguments.program.as_maelstrom)
     scenario.program->fault_interval_ms = std::llround(1'000 * arguments.fault_interval);
@@ -148,10 +152,28 @@ scenarios::NetworkSpec network_of(const BinArguments& arguments) {
   return network;
 }
 
+Result<BinArguments> with_parsed_values(BinArguments arguments) {
+  arguments.workload = workload_for_nodes(arguments.workload);
+  if (!arguments.node_values.empty()) {
+    const Result<NodesOption> nodes = parse_nodes(arguments.node_values, kBinNodesMax);
+    if (!nodes) return nodes.error();
+    arguments.nodes = nodes->count;
+    arguments.program.node_names = nodes->names;
+  }
+  if (arguments.fault_intervals.empty()) return arguments;
+  const auto ms = parse_seconds_range("--fault-interval", arguments.fault_intervals);
+  if (!ms) return ms.error();
+  arguments.fault_interval = std::max(0.1, static_cast<double>(ms->low + ms->high) / 2'000);
+  return arguments;
+}
+
 }  // namespace
 
-Result<scenarios::Scenario> scenario_of(const BinArguments& arguments,
+Result<scenarios::Scenario> scenario_of(const BinArguments& given,
                                         const std::vector<std::string>& words) {
+  const Result<BinArguments> parsed = with_parsed_values(given);
+  if (!parsed) return parsed.error();
+  const BinArguments& arguments = *parsed;
   const Result<scenarios::WorkloadSpec> workload = workload_of(arguments);
   if (!workload) return workload.error();
   const Result<scenarios::ProgramSpec> program = program_of(arguments, words);
@@ -167,7 +189,7 @@ Result<scenarios::Scenario> scenario_of(const BinArguments& arguments,
   scenario.clock = {.drift_ppm_max = 0, .offset_ms_max = 0};
   scenario.network = network_of(arguments);
   if (const std::string misfit = programs::misfit_of_levels(scenario); !misfit.empty())
-    return refuse_option("--consistency-models: " + misfit);
+    return refuse_option("--level: " + misfit);
   if (const std::string misfit = programs::misfit_of_names(scenario); !misfit.empty())
     return refuse_option("--nodes: " + misfit);
   if (const Status added = add_faults(arguments, scenario); !added) return added.error();

@@ -27,10 +27,13 @@ struct BinArguments {
   std::vector<std::string> faults;
   double fault_interval = 5;
   std::string availability = "0";
+  // As the command line has them. They replace `nodes` and `fault_interval`.
+  std::vector<std::string> node_values = {};
+  std::string fault_intervals = {};
 };
 
 // `words` are the arguments for the node. Errors: kInvalid, with the option that is wrong.
-Result<scenarios::Scenario> scenario_of(const BinArguments& arguments,
+Result<scenarios::Scenario> scenario_of(const BinArguments& given,
                                         const std::vector<std::string>& words);
 
 }  // namespace plumbline::cli

@@ -34,8 +34,8 @@ struct Doctor {
     healthy = healthy && good;
     checks.push_back({{"ok", good}, {"what", what}, {"advice", good ? "" : advice}});
     if (is_json) return;
-    std::printf("%s %s%s%s\n", good ? "ok  " : "BAD ", what.c_str(),
-                good || advice.empty() ? "" : ": ", good ? "" : advice.c_str());
+    print_text("%s %s%s%s\n", good ? "ok  " : "BAD ", what.c_str(),
+               good || advice.empty() ? "" : ": ", good ? "" : advice.c_str());
   }
 };
 
@@ -102,7 +102,7 @@ reports::Json report_needs(const Doctor& doctor, const std::vector<programs::Mac
     const std::string line =
         need.is_met ? "ok   " + need.command + " has " + need.name
                     : "note " + need.command + " lacks " + need.name + ": " + need.remedy;
-    if (!doctor.is_json) std::puts(line.c_str());
+    if (!doctor.is_json) print_text("%s\n", line.c_str());
   }
   return rows;
 }

@@ -98,12 +98,12 @@ Exit run_list(const Program& program, const Row& words, const std::string& forma
   if (format == "json") {
     print_json(catalog_json(*tables));
   } else if (format == "schema") {
-    std::fputs(make_schema(program.systems).c_str(), stdout);
+    print_json_text(make_schema(program.systems));
   } else {
     Row parts;
     for (const CatalogTable& table : *tables)
       parts.push_back(format == "markdown" ? catalog_markdown(table) : catalog_text(table));
-    fmt::print("{}", fmt::join(parts, "\n"));
+    print_text("%s", fmt::to_string(fmt::join(parts, "\n")).c_str());
   }
   return Exit::kPassed;
 }

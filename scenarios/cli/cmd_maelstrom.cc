@@ -1,12 +1,10 @@
 // plumbline maelstrom test: `sim --bin` with the command line and the defaults of Maelstrom.
 
-#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <optional>
 #include <sstream>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -16,6 +14,7 @@
 #include "reports/suite.h"
 #include "scenarios/cli/bin_options.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/shared_options.h"
 #include "scenarios/cli/terminal.h"
 
 namespace plumbline::cli {
@@ -24,6 +23,7 @@ namespace {
 struct MaelstromArguments {
   BinArguments bin{.workload = "lin-kv",
                    .program = {.writes_per_key_max = 16, .as_maelstrom = true},
+                   .nodes = 5,
                    .seconds = 60,
                    .rate = 5,
                    .concurrency = "1n",
@@ -31,59 +31,38 @@ struct MaelstromArguments {
                    .latency_ms = 0,
                    .faults = {"none"},
                    .fault_interval = 10};
-  std::optional<std::int64_t> node_count;
-  std::vector<std::string> names;
   std::string names_file;
 };
-
-// Further names that Elle has for our levels.
-constexpr std::pair<std::string_view, std::string_view> kLevelAliases[] = {
-    {"strong-serializable", "strict-serializable"},
-    {"conflict-serializable", "serializable"},
-    {"causal-cerone", "causal"},
-    {"PL-1", "read-uncommitted"},
-    {"PL-2", "read-committed"},
-    {"PL-2+", "consistent-view"},
-    {"PL-2.99", "repeatable-read"},
-    {"PL-3", "serializable"},
-    {"PL-CS", "cursor-stability"},
-    {"PL-SI", "snapshot-isolation"},
-    {"PL-SS", "strict-serializable"}};
 
 // Each flag, and the kind of lines of `replay` that it prints.
 constexpr std::pair<const char*, const char*> kLogFlags[] = {
     {"--log-stderr", "log"}, {"--log-net-send", "net.send"}, {"--log-net-recv", "net.deliver"}};
 
-// Empty for --node-count, whose names begin at n0.
-Result<std::vector<std::string>> node_names_of(const MaelstromArguments& given) {
-  if (given.node_count) return std::vector<std::string>();
-  std::vector<std::string> names = given.names;
-  const auto text =
-      given.names_file.empty() ? std::string() : checker::read_whole_file(given.names_file, 1);
+// As values of --nodes. With a number, the names begin at n0.
+Result<std::vector<std::string>> node_values_of(const MaelstromArguments& given) {
+  std::vector<std::string> values = given.bin.node_values;
+  if (given.names_file.empty())
+    return values.empty() ? std::vector<std::string>{"n1,n2,n3,n4,n5"} : values;
+  const auto text = checker::read_whole_file(given.names_file, 1);
   if (!text) return Error{Errc::kInvalid, "--nodes-file " + text.problem().text()};
   std::istringstream file(text.value());
-  for (std::string name; file >> name;) names.push_back(name);
-  if (names.empty() && given.names_file.empty()) names = {"n1", "n2", "n3", "n4", "n5"};
-  if (!names.empty() && std::ssize(names) <= kBinNodesMax) return names;
-  return Error{Errc::kInvalid, "--nodes and --nodes-file have " + std::to_string(names.size()) +
-                                   " names; give 1 to " + std::to_string(kBinNodesMax)};
+  for (std::string name; file >> name;) values.push_back(name);
+  if (!values.empty()) return values;
+  return Error{Errc::kInvalid,
+               "--nodes-file " + given.names_file + " has no name; write one in each line"};
 }
 
 Result<scenarios::Scenario> maelstrom_scenario(const MaelstromArguments& given,
                                                const std::vector<std::string>& words) {
-  const auto names = node_names_of(given);
-  if (!names) return names.error();
+  const auto nodes = node_values_of(given);
+  if (!nodes) return nodes.error();
   BinArguments bin = given.bin;
-  bin.program.node_names = *names;
-  bin.nodes = given.node_count.value_or(std::ssize(*names));
+  bin.node_values = *nodes;
+  bin.workload = workload_for_nodes(bin.workload);
   // Maelstrom ignores the options of other workloads.
   if (!bin.workload.starts_with("txn-")) bin.program.levels.clear();
   if (bin.workload == "lin-kv") bin.program.writes_per_key_max.reset();
-  for (auto* const list : {&bin.faults, &bin.program.levels, &bin.program.node_names}) {
-    for (std::string& word : *list) word = std::string(trimmed(word));
-  }
-  for (const auto& [alias, level] : kLevelAliases)
-    std::ranges::replace(bin.program.levels, alias, level);
+  for (std::string& kind : bin.faults) kind = std::string(trimmed(kind));
   // A web page may have turned a hyphen into a dash.
   for (const std::string& word : words) {
     if (word.starts_with("–") || word.starts_with("—"))
@@ -97,20 +76,14 @@ Result<scenarios::Scenario> maelstrom_scenario(const MaelstromArguments& given,
 void add_maelstrom_options(CLI::App& test, MaelstromArguments& given) {
   test.option_defaults()->take_last()->group(kBinOptionsGroup);
   test.add_option("--bin", given.bin.bin, "the node")->required();
-  test.add_option("--node-count", given.node_count,
-                  "number of nodes, named from n0; overrides --nodes")
-      ->check(CLI::Range(std::int64_t{1}, kBinNodesMax));
-  test.add_option("-n,--nodes,--node", given.names, "names of the nodes")
-      ->delimiter(',')
-      ->allow_extra_args(false)
-      ->default_str("n1,n2,n3,n4,n5");
   test.add_option("--nodes-file", given.names_file, "file with a name in each line")
       ->check(CLI::ExistingFile);
   add_shared_bin_options(test, given.bin);
+  test.get_option("--nodes")->default_str("n1 to n5");
   test.get_option("--latency")->default_str("0");
   test.get_option("--max-writes-per-key")->default_str("16");
-  test.get_option("--nemesis")->description("partition, kill or pause")->default_str("none");
-  test.get_option("--nemesis-interval")->description("mean seconds until a fault begins or ends");
+  test.get_option("--faults")->description("partition, kill or pause")->default_str("none");
+  test.get_option("--fault-interval")->description("mean seconds until a fault begins or ends");
   for (const auto& [flag, kind] : kLogFlags)
     test.add_flag(flag)->description(std::string("print each ") + kind + " line of the last seed");
   // Jepsen's options for real machines have no effect under Maelstrom either.
@@ -134,7 +107,7 @@ void print_logs(const CLI::App& test, Program program, const std::string& worklo
     if (line.scenario == workload) seed = line.seed;
   }
   if (!seed) return;
-  std::puts("");
+  print_text("\n");
   std::fflush(stdout);
   CLI::App app;
   add_replay(app, program);
@@ -157,14 +130,16 @@ void add_maelstrom(CLI::App& app, Program& program) {
     add_maelstrom_options(command, *given);
     return [given](const auto& words) { return maelstrom_scenario(*given, words); };
   });
-  maelstrom->callback([test, given, &program] { print_logs(*test, program, given->bin.workload); });
+  maelstrom->callback([test, given, &program] {
+    print_logs(*test, program, workload_for_nodes(given->bin.workload));
+  });
   CLI::App* const serve = maelstrom->add_subcommand("serve", "Say where the results are");
   const auto format = std::make_shared<std::string>();
   add_format_option(*serve, *format);
   serve->allow_extras()->callback([format] {
     const char* const page = "out/WORKLOAD/suite.html";
     if (*format == "json") return print_json({{"report", page}});
-    std::printf("The reports need no server: open %s in a browser.\n", page);
+    print_text("The reports need no server: open %s in a browser.\n", page);
   });
 }
 

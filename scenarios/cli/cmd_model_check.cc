@@ -102,17 +102,17 @@ double bytes_per_state(const Exploration& e) {
 }
 
 void tell_heading() {
-  std::printf("%-36s %12s %6s %14s %8s %10s %10s %7s  %s\n", "scope", "states", "depth",
-              "successors", "seconds", "states/s", "succ/s", "bytes", "end");
+  print_text("%-36s %12s %6s %14s %8s %10s %10s %7s  %s\n", "scope", "states", "depth",
+             "successors", "seconds", "states/s", "succ/s", "bytes", "end");
 }
 
 // Rates are per second of processor time; bytes are of table, trail, widest level and parts, by
 // visited state.
 void tell_row(const std::string& scope, const Exploration& e) {
-  std::printf("%-36s %12llu %6llu %14llu %8.1f %10.0f %10.0f %7.1f  %s\n", scope.c_str(),
-              static_cast<unsigned long long>(e.states), static_cast<unsigned long long>(e.depth),
-              static_cast<unsigned long long>(e.successors), e.seconds, per_second(e.states, e),
-              per_second(e.successors, e), bytes_per_state(e), words_of(e.end));
+  print_text("%-36s %12llu %6llu %14llu %8.1f %10.0f %10.0f %7.1f  %s\n", scope.c_str(),
+             static_cast<unsigned long long>(e.states), static_cast<unsigned long long>(e.depth),
+             static_cast<unsigned long long>(e.successors), e.seconds, per_second(e.states, e),
+             per_second(e.successors, e), bytes_per_state(e), words_of(e.end));
   std::fflush(stdout);
 }
 
@@ -170,14 +170,14 @@ class ProgressLine {
     const bool bar = style_ == reports::ProgressStyle::kBar;
     if (progress.seconds < next_) return;
     next_ = progress.seconds + (bar ? 0.5 : 10);
-    std::fprintf(
-        stderr, "%s%s: depth %llu, %llu states, %llu left at this depth, %.0f s%s",
-        bar ? "\r\033[K" : "", scope_.c_str(), static_cast<unsigned long long>(progress.depth),
+    print_progress(
+        "%s%s: depth %llu, %llu states, %llu left at this depth, %.0f s%s", bar ? "\r\033[K" : "",
+        scope_.c_str(), static_cast<unsigned long long>(progress.depth),
         static_cast<unsigned long long>(progress.states),
         static_cast<unsigned long long>(progress.frontier), progress.seconds, bar ? "" : "\n");
   }
   void clear() const {
-    if (style_ == reports::ProgressStyle::kBar) std::fprintf(stderr, "\r\033[K");
+    if (style_ == reports::ProgressStyle::kBar) print_progress("\r\033[K");
   }
 
  private:
@@ -191,11 +191,11 @@ bool tell_story(const model::Core& core, const model::ModelRun& run,
                 std::optional<model::Finding>& finding) {
   const auto story = core.story(run.scope);
   for (std::size_t i = 0; i < run.steps.size(); ++i) {
-    std::printf("%3zu  %s\n", i + 1, run.steps[i].c_str());
+    print_text("%3zu  %s\n", i + 1, run.steps[i].c_str());
     const std::optional<std::string> refused = story->make(run.steps[i]);
-    for (const std::string& line : story->take_lines()) std::printf("       %s\n", line.c_str());
+    for (const std::string& line : story->take_lines()) print_text("       %s\n", line.c_str());
     if (refused) {
-      std::printf("step %zu %s\n", i + 1, refused->c_str());
+      print_text("step %zu %s\n", i + 1, refused->c_str());
       return false;
     }
     finding = story->finding();
@@ -214,18 +214,18 @@ void tell_failure(const model::Core& core, const ModelArguments& arguments, cons
                             .steps = steps};
   std::optional<model::Finding> again;
   tell_story(core, run, again);
-  std::printf("%s: %s\n", run.property.c_str(), run.sentence.c_str());
+  print_text("%s: %s\n", run.property.c_str(), run.sentence.c_str());
   const std::string folder = arguments.out.empty() ? "out/model-check" : arguments.out;
   std::error_code ignored;
   fs::create_directories(folder, ignored);
   const std::string path = file_of(walk, folder, ".json");
   if (const Status saved = model::save_run(run, path); !saved) complain(saved.error().detail);
-  std::printf("replay: plumbline model-check --replay %s\n", path.c_str());
+  print_text("replay: plumbline model-check --replay %s\n", path.c_str());
 }
 
 void tell_result(const ModelArguments& arguments, const Walk& walk, const Exploration& e) {
   if (arguments.format == "json") {
-    std::printf("%s\n", dump_json(json_of(walk, e)).c_str());
+    print_json_text(dump_json(json_of(walk, e)) + "\n");
   } else {
     tell_row(walk.scope, e);
   }
@@ -238,11 +238,9 @@ void tell_end(const ModelArguments& arguments, const Exploration& e) {
   }
   const bool goes_on = e.end == End::kInterrupted || e.end == End::kLimit || e.end == End::kMemory;
   if (!goes_on) return;
-  std::fprintf(
-      stderr,
-      arguments.out.empty()
-          ? "plumbline: nothing was saved; with --out DIR, the same command could continue\n"
-          : "plumbline: repeat the command to continue from here\n");
+  print_note(arguments.out.empty()
+                 ? "plumbline: nothing was saved; with --out DIR, the same command could continue\n"
+                 : "plumbline: repeat the command to continue from here\n");
 }
 
 model::ExploreOptions options_of(const ModelArguments& arguments, const Walk& walk) {
@@ -318,20 +316,20 @@ Exit replay(const ModelArguments& arguments) {
   std::optional<model::Finding> finding;
   if (!tell_story(*core, *run, finding)) return Exit::kUsage;
   if (!finding) {
-    std::printf("no violation with this build; the run was saved with %s: %s\n",
-                run->property.c_str(), run->sentence.c_str());
+    print_text("no violation with this build; the run was saved with %s: %s\n",
+               run->property.c_str(), run->sentence.c_str());
     return Exit::kPassed;
   }
-  std::printf("%s: %s\n", finding->property.c_str(), finding->sentence.c_str());
+  print_text("%s: %s\n", finding->property.c_str(), finding->sentence.c_str());
   return Exit::kViolation;
 }
 
 void list_cores() {
   for (const model::Core& core : model::cores()) {
-    std::printf("%s: %s\n", core.name.c_str(), core.summary.c_str());
-    for (const std::string& line : core.words) std::printf("  %s\n", line.c_str());
-    std::printf("scopes that are checked by default:\n");
-    for (const std::string& scope : core.scopes) std::printf("  %s\n", scope.c_str());
+    print_text("%s: %s\n", core.name.c_str(), core.summary.c_str());
+    for (const std::string& line : core.words) print_text("  %s\n", line.c_str());
+    print_text("scopes that are checked by default:\n");
+    for (const std::string& scope : core.scopes) print_text("  %s\n", scope.c_str());
   }
 }
 

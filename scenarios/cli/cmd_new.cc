@@ -1,6 +1,5 @@
 // plumbline new: writes a project that tests a service of one's own, from one of the examples.
 
-#include <cstdio>
 #include <filesystem>
 #include <map>
 #include <span>
@@ -114,19 +113,19 @@ Exit run_new(const std::string& folder, const std::string& format, bool is_serve
   if (!language.empty()) {
     const std::string command =
         chosen.build + (chosen.build.empty() ? "" : "\n  ") + "plumbline sim --bin " + chosen.node;
-    std::printf("%s has a replicated set with a bug. Find it:\n\n  cd %s\n  %s -w broadcast\n",
-                word.c_str(), word.c_str(), command.c_str());
+    print_text("%s has a replicated set with a bug. Find it:\n\n  cd %s\n  %s -w broadcast\n",
+               word.c_str(), word.c_str(), command.c_str());
     return Exit::kPassed;
   }
   if (is_server) {
-    std::printf(
+    print_text(
         "%s has a script and a client for a toy server. Try them, then put in your server:\n\n"
         "  cd %s\n  sudo plumbline real --server server.sh --workload set --time 10\n"
         "  sudo BUG=loses-tail plumbline real --server server.sh --workload set --time 10\n",
         word.c_str(), word.c_str());
     return Exit::kPassed;
   }
-  std::printf(
+  print_text(
       "%s has a lock service with a bug. Find it:\n\n  cd %s\n  cmake -B build && cmake --build "
       "build\n"
       "  build/lock-service sim --seeds 10\n",

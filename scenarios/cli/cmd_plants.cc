@@ -1,7 +1,6 @@
 // plumbline plants: runs seeds with each plant until a check finds it.
 
 #include <algorithm>
-#include <cstdio>
 #include <set>
 #include <utility>
 
@@ -102,7 +101,7 @@ Exit run_plants(const Program& program, const PlantsArguments& arguments) {
   const bool is_json = arguments.format == "json";
   if (arguments.only_regressions) {
     if (is_json) print_json({{"regressions", teeth->json()}});
-    if (!is_json) std::fputs(teeth->table().c_str(), stdout);
+    if (!is_json) print_text("%s", teeth->table().c_str());
     return interrupted() ? Exit::kInterrupted : of_teeth;
   }
   plants = hunted(arguments.scenarios, std::move(plants));
@@ -118,14 +117,13 @@ Exit run_plants(const Program& program, const PlantsArguments& arguments) {
   options.starts = arguments.starts;
   options.pool.jobs = arguments.jobs;
   scenarios::PlantHunt hunt(std::move(options));
-  const Status ran =
-      hunt.run(interrupted, [](const scenarios::PlantInfo& plant, const scenarios::Hunt& one) {
-        std::fprintf(stderr, "%-6s start %llu: %s after %llu seeds %s %s\n",
-                     plant.id.empty() ? "clean" : plant.id.c_str(),
-                     static_cast<unsigned long long>(one.start), one.found ? "found" : "not found",
-                     static_cast<unsigned long long>(one.seeds), one.property.c_str(),
-                     one.seed.c_str());
-      });
+  const Status ran = hunt.run(interrupted, [](const scenarios::PlantInfo& plant,
+                                              const scenarios::Hunt& one) {
+    print_note("%-6s start %llu: %s after %llu seeds %s %s\n",
+               plant.id.empty() ? "clean" : plant.id.c_str(),
+               static_cast<unsigned long long>(one.start), one.found ? "found" : "not found",
+               static_cast<unsigned long long>(one.seeds), one.property.c_str(), one.seed.c_str());
+  });
   if (!ran) {
     complain(ran.error().message());
     return Exit::kInfrastructure;
@@ -136,8 +134,8 @@ Exit run_plants(const Program& program, const PlantsArguments& arguments) {
     print_json(json);
   } else {
     const std::string table = teeth->table();
-    std::printf("%s%s%s", scenarios::hunt_table(plants, hunt).c_str(), table.empty() ? "" : "\n",
-                table.c_str());
+    print_text("%s%s%s", scenarios::hunt_table(plants, hunt).c_str(), table.empty() ? "" : "\n",
+               table.c_str());
   }
   if (interrupted()) return Exit::kInterrupted;
   return scenarios::all_as_expected(plants, hunt) ? of_teeth : Exit::kViolation;

@@ -22,6 +22,7 @@
 #include "scenarios/cli/real_setup.h"
 #include "scenarios/cli/real_text.h"
 #include "scenarios/cli/server_scenario.h"
+#include "scenarios/cli/shared_options.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/suite_reports.h"
 #include "scenarios/cli/terminal.h"
@@ -134,7 +135,7 @@ Status stretch(Scenario& scenario, std::int64_t seconds) {
   const std::string problem = scenarios::problem_of(scenario);
   if (problem.empty()) return {};
   return Error{Errc::kInvalid,
-               "--duration " + std::to_string(seconds) + ": " + scenario.name + ": " + problem};
+               "--time " + std::to_string(seconds) + ": " + scenario.name + ": " + problem};
 }
 
 Exit exit_of(RunVerdict verdict) {
@@ -232,7 +233,7 @@ Status RealJob::save(const RunResult& result) const {
 
 void RealJob::print(const RunResult& result, const harness::RealRun& run) const {
   if (arguments_.format == "json") {
-    std::puts(reports::without_ci_commands(scenarios::to_json(line_of(result))).c_str());
+    print_json_text(scenarios::to_json(line_of(result)) + "\n");
     return;
   }
   print_text("%s\n", real_tables(result, run.leader_changes(), run.time_of_faults(),
@@ -274,12 +275,13 @@ Exit RealJob::run(const FaultDemands& demands, std::string& results) {
   const Status ran = run.run(interrupted, [&](const harness::RealProgress& progress) {
     const std::int64_t now = progress.now.ns / 1'000'000'000;
     if (silent || (plain && now % 10 != 0)) return;
-    std::fprintf(stderr, "%s%lld s, %llu operations, %llu faults%s%s%s", plain ? "" : "\r\033[K",
-                 static_cast<long long>(now), static_cast<unsigned long long>(progress.operations),
-                 static_cast<unsigned long long>(progress.faults), *progress.phase == 0 ? "" : "; ",
-                 progress.phase, plain ? "\n" : "");
+    print_progress("%s%lld s, %llu operations, %llu faults%s%s%s", plain ? "" : "\r\033[K",
+                   static_cast<long long>(now),
+                   static_cast<unsigned long long>(progress.operations),
+                   static_cast<unsigned long long>(progress.faults),
+                   *progress.phase == 0 ? "" : "; ", progress.phase, plain ? "\n" : "");
   });
-  if (!plain && !silent) std::fputs("\r\033[K", stderr);
+  if (!plain && !silent) print_progress("\r\033[K");
   if (!ran) {
     complain(ran.error().detail);
     if (interrupted()) return Exit::kInterrupted;
@@ -296,8 +298,8 @@ Exit RealJob::run(const FaultDemands& demands, std::string& results) {
   const Exit exit = exit_of(result.verdict);
   if (arguments_.keep_running && exit == Exit::kViolation && !interrupted()) {
     std::fflush(stdout);
-    std::fprintf(stderr, "\nThe cluster stays up until you press Ctrl-C. To enter a host:\n%s",
-                 run.describe_hosts().c_str());
+    print_note("\nThe cluster stays up until you press Ctrl-C. To enter a host:\n%s",
+               run.describe_hosts().c_str());
     while (!interrupted()) ::usleep(50'000);
   }
   return interrupted() && exit != Exit::kViolation ? Exit::kInterrupted : exit;
@@ -452,10 +454,10 @@ void add_real(CLI::App& app, Program& program) {
                           program.by_default("smoke") + ")");
   command->add_option("--seed", arguments->seed,
                       "seed from which faults and operations are drawn (default: random)");
-  command->add_option("--seeds", arguments->seeds,
+  command->add_option(all_names_of("--seeds"), arguments->seeds,
                       "number of runs from that seed on, or a range A..B, with one report for all");
   command
-      ->add_option("--duration,--time", arguments->duration,
+      ->add_option(all_names_of("--time"), arguments->duration,
                    "length of each run in seconds (default: from the scenario); recovery may take "
                    "longer, up to the scenario's quiet_ms")
       ->check(CLI::Range(1, 86'400));

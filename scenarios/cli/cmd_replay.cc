@@ -1,28 +1,33 @@
 // plumbline replay: one run again, in detail. It first says whether this is the same run as the one
 // that was recorded.
 
-#include <filesystem>
+#include <fmt/format.h>
 
-#include "nodes/base/hex.h"
+#include <algorithm>
+
 #include "reports/text.h"
 #include "reports/trace_reader.h"
-#include "scenarios/cli/changed_inputs.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/line_filter.h"
 #include "scenarios/cli/plant_switch.h"
+#include "scenarios/cli/replay_comparison.h"
 #include "scenarios/cli/replay_process.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
+#include "scenarios/cli/witness_lines.h"
 #include "scenarios/explore/crashes/diagnosis.h"
 #include "scenarios/explore/run_outcome.h"
 #include "scenarios/explore/seed_job.h"
+#include "scenarios/run/checkout.h"
 #include "scenarios/spec/seeds.h"
 #include "sim/simulated_code.h"
 
 namespace plumbline::cli {
 namespace {
 
-namespace fs = std::filesystem;
+// Without an option, a replay fits on a screen, unless a stack or a node's last output is longer.
+constexpr std::size_t kReplayLinesMax = 40;
+constexpr std::size_t kEventLinesMin = 8;
 
 struct ReplayArguments {
   std::string run;
@@ -33,6 +38,7 @@ struct ReplayArguments {
   std::string out;
   std::string format = "text";
   bool no_fork = false;
+  bool prints_events = false;
   LineFilter filter;
 };
 
@@ -42,7 +48,7 @@ struct Replayed {
   std::string line;  // of results.jsonl
   Result<std::vector<std::string>> events = std::vector<std::string>();
   std::optional<reports::Death> death = {};
-  std::vector<std::string> changes = {};  // of the machine, if the trace is not the recorded one
+  std::optional<reports::Trace> trace = {};  // of a failure, unless the run has died
 };
 
 Result<scenarios::RunFile> choose_run(const Program& program, const ReplayArguments& arguments) {
@@ -76,19 +82,26 @@ TrueTime failure_time(const scenarios::RunResult& result) {
   return result.at == TrueTime{} ? result.ended : result.at;
 }
 
-Exit exit_of_replay(const scenarios::RunFile& file, const scenarios::RunResult& result) {
+// Null unless operations of the clients prove the failure.
+const checker::Report* witnessed_finding(const scenarios::RunResult& result) {
+  const checker::Report* const finding = result.checked.finding();
+  const bool is_verdict = finding != nullptr && finding->property == result.property &&
+                          result.verdict == scenarios::RunVerdict::kViolation;
+  return is_verdict && !finding->witness.empty() ? finding : nullptr;
+}
+
+Exit exit_of_replay(const ReplayComparison& comparison, const scenarios::RunResult& result) {
   using scenarios::RunVerdict;
   const bool passed = result.verdict == RunVerdict::kPass;
-  const bool differs = !file.trace_hash.empty() && file.trace_hash != hex16(result.trace_hash);
-  if (differs && file.build == build_id_for(file.scenario))
-    return passed ? Exit::kNondeterminism : Exit::kViolation;
+  if (comparison.is_nondeterministic) return passed ? Exit::kNondeterminism : Exit::kViolation;
   if (passed) return Exit::kPassed;
   if (result.property == scenarios::kUnsupportedProgram) return Exit::kUsage;
   return result.verdict == RunVerdict::kIndeterminate ? Exit::kIndeterminate : Exit::kViolation;
 }
 
 // The line of results.jsonl, and what only a replay knows.
-void print_replay_json(const scenarios::RunFile& file, const Replayed& replayed, bool is_filtered) {
+void print_replay_json(const ReplayArguments& arguments, const scenarios::RunFile& file,
+                       const Replayed& replayed, const ReplayComparison& comparison) {
   reports::Json json = reports::parsed(replayed.line);
   if (replayed.death) {
     json["death"] = reports::death_json(*replayed.death);
@@ -96,9 +109,11 @@ void print_replay_json(const scenarios::RunFile& file, const Replayed& replayed,
     json["planted"] = scenarios::plant_executions();
   }
   json["recorded"] = {{"trace_hash", file.trace_hash}, {"build", file.build}};
-  if (!replayed.changes.empty()) json["changes"] = replayed.changes;
+  json["identical"] = comparison.is_identical;
+  if (!comparison.other_logs.empty()) json["other_logs"] = comparison.other_logs;
+  if (!comparison.changes.empty()) json["changes"] = comparison.changes;
   if (file.is_edited) json["edited"] = true;
-  if (is_filtered || replayed.result.verdict != scenarios::RunVerdict::kPass)
+  if (arguments.filter.is_given() || replayed.result.verdict != scenarios::RunVerdict::kPass)
     json["last_events"] = *replayed.events;
   print_json(json);
 }
@@ -119,65 +134,74 @@ void print_stop(scenarios::SimRun& run, const std::vector<std::string>& events,
              static_cast<double>(simulation.now().ns) / 1e9, run.describe_nodes().c_str());
 }
 
-void print_replay(const scenarios::RunFile& file, const Replayed& replayed, bool is_filtered) {
+// All that follows the events.
+std::string text_of_verdict(const scenarios::RunFile& file, const Replayed& replayed,
+                            const ReplayComparison& comparison) {
   const scenarios::RunResult& result = replayed.result;
-  print_text("%s %s: %s%s%s\n", file.scenario.name.c_str(), scenarios::seed_text(file.seed).c_str(),
-             scenarios::name_of(result.verdict), result.property.empty() ? "" : ", ",
-             result.property.c_str());
-  const bool failed = result.verdict != scenarios::RunVerdict::kPass;
-  if (is_filtered)
-    print_text("%s:\n", reports::counted(replayed.events->size(), "chosen line").c_str());
-  if (failed && !is_filtered) print_text("the last events:\n");
-  print_events(*replayed.events);
-  if (failed) print_text("%s\n", result.sentence.c_str());
+  std::string text = result.verdict == scenarios::RunVerdict::kPass ? "" : result.sentence + "\n";
   for (std::size_t i = 1; i < result.stalls.size(); ++i)
-    print_text("  %s\n", reports::plain(result.stalls[i].text).c_str());
+    text += "  " + reports::plain(result.stalls[i].text) + "\n";
   for (const std::string_view line : reports::lines_of(result.nodes))
-    print_text("  %s\n", reports::plain(line).c_str());
-  if (!result.last_output.empty()) print_text("its last output:\n%s", result.last_output.c_str());
-  if (replayed.death) print_text("%s", death_text(*replayed.death, result.sentence).c_str());
+    text += "  " + reports::plain(line) + "\n";
+  if (!result.last_output.empty()) text += "its last output:\n" + result.last_output;
+  if (replayed.death) text += death_text(*replayed.death, result.sentence);
   if (!result.unused_overrides.empty()) {
-    print_text("%zu of %zu overrides had no effect, first %s: %s\n", result.unused_overrides.size(),
-               file.overrides.size(), result.unused_overrides.front().c_str(),
-               file.build == build_id_for(file.scenario)
-                   ? "the run ended before these decisions"
-                   : "the run ended before these decisions, or the code has changed");
+    text += fmt::format(
+        "{} of {} overrides had no effect, first {}: the run ended before these decisions{}\n",
+        result.unused_overrides.size(), file.overrides.size(), result.unused_overrides.front(),
+        file.build == build_id_for(file.scenario) ? "" : ", or the code has changed");
   }
-  const std::string hash = hex16(result.trace_hash);
-  if (file.is_edited) {
-    print_text("trace hash %s; the run was changed after it was recorded\n", hash.c_str());
-  } else if (file.trace_hash.empty()) {
-    print_text("trace hash %s, %llu events\n", hash.c_str(),
-               static_cast<unsigned long long>(result.events));
-  } else if (file.trace_hash == hash) {
-    print_text("trace hash %s, identical to the recorded run\n", hash.c_str());
-  } else if (!replayed.changes.empty()) {
-    print_text("trace hash %s; the run was recorded with %s, and since then:\n", hash.c_str(),
-               file.trace_hash.c_str());
-    print_events(replayed.changes);
-  } else if (file.build != build_id_for(file.scenario)) {
-    print_text("trace hash %s; the run was recorded with %s by another build (%s)\n", hash.c_str(),
-               file.trace_hash.c_str(), file.build.c_str());
-  } else {
-    print_text("trace hash %s, but the same build recorded %s: the run is not deterministic\n",
-               hash.c_str(), file.trace_hash.c_str());
-  }
+  text += comparison.sentence + "\n";
+  for (const std::string& change : comparison.changes) text += "  " + reports::plain(change) + "\n";
+  return text;
 }
 
-// Those of shrunk.json are in the folder shrunk.
-std::string recorded_inputs(const fs::path& run) {
-  for (const fs::path& folder : {run, run.parent_path() / run.stem(), run.parent_path()}) {
-    if (const auto text = reports::file_content(folder / scenarios::kInputsFile)) return *text;
+// The witness if there is one, and otherwise the last events.
+void print_briefly(const Replayed& replayed, std::size_t lines_max) {
+  if (const checker::Report* const finding = witnessed_finding(replayed.result)) {
+    print_text("the witness (>), with its messages and the faults; --events prints more:\n");
+    for (const std::string& line :
+         witness_lines(replayed.result.history, finding->witness, *replayed.trace, lines_max))
+      print_text("%s\n", line.c_str());
+    return;
   }
-  return {};
+  const std::vector<std::string>& events = *replayed.events;
+  const std::size_t shown = std::min(events.size(), lines_max);
+  print_text("the last events%s:\n", shown < events.size() ? "; --events prints more" : "");
+  print_events({events.end() - static_cast<std::ptrdiff_t>(shown), events.end()});
+}
+
+void print_replay(const ReplayArguments& arguments, const scenarios::RunFile& file,
+                  const Replayed& replayed, const ReplayComparison& comparison) {
+  const scenarios::RunResult& result = replayed.result;
+  std::string head = fmt::format(
+      "{} {}: {}{}{}\n", file.scenario.name, scenarios::seed_text(file.seed),
+      scenarios::name_of(result.verdict), result.property.empty() ? "" : ", ", result.property);
+  if (file.scenario.program)
+    head += "ran " + scenarios::describe_program(*file.scenario.program) + "\n";
+  const std::string tail = text_of_verdict(file, replayed, comparison);
+  print_text("%s", head.c_str());
+  const bool failed = result.verdict != scenarios::RunVerdict::kPass;
+  if (arguments.filter.is_given()) {
+    print_text("%s:\n", reports::counted(replayed.events->size(), "chosen line").c_str());
+    print_events(*replayed.events);
+  } else if (failed && arguments.prints_events) {
+    print_text("the last events:\n");
+    print_events(*replayed.events);
+  } else if (failed) {
+    const std::size_t others = reports::lines_of(head + tail).size() + 1;
+    print_briefly(replayed, kReplayLinesMax - std::min(others, kReplayLinesMax - kEventLinesMin));
+  }
+  print_text("%s", tail.c_str());
 }
 
 Exit report_replay(const ReplayArguments& arguments, const scenarios::RunFile& file,
                    const Replayed& replayed) {
   if (!replayed.events) return refuse_replay(replayed.events.error());
+  const ReplayComparison comparison = compare_replay(arguments.run, file, replayed.result);
   const auto print = arguments.format == "json" ? print_replay_json : print_replay;
-  print(file, replayed, arguments.filter.is_given());
-  return exit_of_replay(file, replayed.result);
+  print(arguments, file, replayed, comparison);
+  return exit_of_replay(comparison, replayed.result);
 }
 
 Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
@@ -207,9 +231,6 @@ Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
   guarded->end_capture();
   Replayed replayed{run.judge()};
   const scenarios::RunFile& file = recording.file;
-  if (!file.trace_hash.empty() && file.trace_hash != hex16(replayed.result.trace_hash))
-    replayed.changes = changed_inputs(recorded_inputs(arguments.run),
-                                      run.cluster().further_files()[scenarios::kInputsFile]);
   const sim::TraceRecorder& trace = run.simulation().trace();
   if (!arguments.out.empty()) {
     const Status written = write_run_directory(arguments.out, file, replayed.result, run.cluster());
@@ -220,8 +241,8 @@ Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
                                                            .plant = file.plant,
                                                            .replay = file.replay});
   if (arguments.filter.is_given() || replayed.result.verdict != scenarios::RunVerdict::kPass) {
-    replayed.events =
-        arguments.filter.choose_lines(read_recorded(trace), failure_time(replayed.result));
+    replayed.trace = read_recorded(trace);
+    replayed.events = arguments.filter.choose_lines(*replayed.trace, failure_time(replayed.result));
   }
   guarded.reset();  // a destructor may still crash
   diverted.reset();
@@ -271,8 +292,8 @@ Exit run_replay(const Program& program, ReplayArguments& arguments) {
 
 void add_replay(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<ReplayArguments>();
-  CLI::App* command =
-      app.add_subcommand("replay", "Repeat a run, and print the events before its failure");
+  CLI::App* command = app.add_subcommand(
+      "replay", "Repeat a run, and print the operations or events that show its failure");
   command->add_option("RUN", arguments->run, "directory of a run, or its run.json");
   command->add_option("--seed", arguments->seed, "instead of RUN: a seed of the scenarios");
   command->add_option("--scenario", arguments->scenarios,
@@ -285,6 +306,8 @@ void add_replay(CLI::App& app, Program& program) {
       ->add_option("--set", arguments->settings,
                    "NAME=VALUE: change a field or option of the scenario, `seed` or `plant`")
       ->allow_extra_args(false);
+  command->add_flag("--events", arguments->prints_events,
+                    "print all events of the last 300 ms before the failure, up to 400 lines");
   arguments->filter.add_options(*command);
   command->add_option(
       "--out", arguments->out,

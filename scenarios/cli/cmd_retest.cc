@@ -1,6 +1,5 @@
 // plumbline retest: whether a saved failure is fixed, in counts.
 
-#include <cstdio>
 #include <filesystem>
 #include <optional>
 
@@ -34,7 +33,7 @@ Result<scenarios::RunFile> load_failure(const Program& program, const RetestArgu
                  arguments.run + " is a run of real processes; repeat it with real"};
   const fs::path shrunk = fs::path(arguments.run) / "shrunk.json";
   Result<scenarios::RunFile> file =
-      load_run_argument(program, fs::exists(shrunk, error) ? shrunk.string() : arguments.run);
+      load_run_as_test(program, fs::exists(shrunk, error) ? shrunk.string() : arguments.run);
   if (!file) return file;
   const auto verdict = reports::seed_verdict_named(file->verdict);
   if (!verdict || !reports::is_failure(*verdict))
@@ -64,13 +63,15 @@ std::string ending_text(reports::Retest::Ending ending) {
 
 void print_retest(const std::string& identity, const reports::Retest& found) {
   print_text("%s\n", reports::plain(identity).c_str());
+  if (!found.program.empty()) print_text("tested %s\n", found.program.c_str());
   for (std::size_t i = 0; i < found.own.size(); ++i)
     print_text("the %s run %s\n", i == 0 ? "saved" : "whole", ending_text(found.own[i]).c_str());
   for (const std::string& other : found.other_failures)
     print_text("another failure: %s\n", reports::plain(other).c_str());
   print_text("%s: %s\n", word_of(found.answer()).c_str(), found.describe().c_str());
   if (found.answer() != Answer::kUnproven) return;
-  std::puts(
+  print_text(
+      "%s\n",
       found.saved.whole == 0
           ? "To get counts, shrink the run with a build in which it fails."
           : "Try more --neighbours, or another seed of this failure, or run the campaign again.");
@@ -80,6 +81,7 @@ void print_retest_json(const std::string& identity, const reports::Retest& found
   std::vector<std::string> own;
   for (const auto ending : found.own) own.push_back(ending_text(ending));
   print_json({{"identity", identity},
+              {"program", found.program},
               {"answer", word_of(found.answer())},
               {"sentence", found.describe()},
               {"runs", own},

@@ -1,7 +1,6 @@
 // plumbline shrink: the smallest run that still fails in the same way, as a run file.
 
 #include <algorithm>
-#include <cstdio>
 #include <filesystem>
 
 #include "reports/text.h"
@@ -138,11 +137,10 @@ Exit run_shrink(const Program& program, ShrinkArguments arguments) {
   scenarios::Shrinker shrinker(
       program.systems, *file,
       {.jobs = arguments.jobs, .seconds_max = arguments.time_budget, .interrupted = interrupted});
-  scenarios::ShrinkEnd end =
-      shrinker.shrink([](std::uint64_t trials, const scenarios::ShrinkSize& size) {
-        std::fprintf(stderr, "after %s: %s\n", reports::counted(trials, "run").c_str(),
-                     size_text(size).c_str());
-      });
+  scenarios::ShrinkEnd end = shrinker.shrink([](std::uint64_t trials,
+                                                const scenarios::ShrinkSize& size) {
+    print_note("after %s: %s\n", reports::counted(trials, "run").c_str(), size_text(size).c_str());
+  });
   const Exit exit = interrupted() ? Exit::kInterrupted : Exit::kPassed;
   if (interrupted() && end.trials == 1) return exit;
   if (!end.failed_at_all) {

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -17,6 +16,7 @@
 #include "reports/campaign_records.h"
 #include "reports/text.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/current_results.h"
 #include "scenarios/cli/fault_hints.h"
 #include "scenarios/cli/occasion.h"
 #include "scenarios/cli/outdated_results.h"
@@ -24,6 +24,7 @@
 #include "scenarios/cli/possible_faults.h"
 #include "scenarios/cli/regressions.h"
 #include "scenarios/cli/shard.h"
+#include "scenarios/cli/shared_options.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/suite_reports.h"
 #include "scenarios/cli/terminal.h"
@@ -46,7 +47,6 @@ constexpr std::uint64_t kSeedsByDefault = 1000;
 // Few, because `sim` without arguments is the first command of a new user.
 constexpr std::uint64_t kSeedsPerStore = 15;
 constexpr const char* kSeedsWithBin = "20";
-constexpr const char* kSeedsHelp = "number of seeds, or a range A..B that includes both";
 constexpr std::uint64_t kRepeatedPercentOfPrograms = 10;
 
 struct SimArguments {
@@ -64,6 +64,7 @@ struct SimArguments {
   std::uint64_t max_failures = 0;
   std::string search = "plain";
   std::string regressions;
+  bool reuses_results = true;
   ReportArguments report;
 };
 
@@ -86,8 +87,8 @@ Result<scenarios::Shard> choose_shard(const std::string& text) {
   if (text != "auto") return parse_shard(text, "--shard ");
   const Result<FoundShard> found = find_shard([](const char* name) { return std::getenv(name); });
   if (!found) return found.error();
-  std::fprintf(stderr, "shard %lu/%lu, from %s\n", found->shard.index, found->shard.count,
-               found->variables.c_str());
+  print_note("shard %lu/%lu, from %s\n", found->shard.index, found->shard.count,
+             found->variables.c_str());
   return found->shard;
 }
 
@@ -202,6 +203,7 @@ void add_scenario(const scenarios::Scenario& scenario, const std::string& path,
     record.local_scenarios.insert(scenario.name);
   known = hash;
   record.scenarios[scenario.name] = file;
+  if (scenario.program) record.programs[scenario.name] = scenarios::to_json(scenario);
 }
 
 reports::CampaignRecord campaign_record(const Program& program, const SimArguments& arguments,
@@ -262,29 +264,34 @@ Status note_campaign(const std::string& out, reports::CampaignRecord record) {
   return !opened || is_known ? opened : file.append(line);
 }
 
-Status run_campaign(CampaignOptions options, const TerminalOptions& terminal) {
+// Adds a note about the seeds that did not run.
+Status run_campaign(CampaignOptions options, const TerminalOptions& terminal,
+                    std::vector<std::string>& notes) {
+  const std::string out = options.out;
   milliseconds_since_start();
   reports::Progress progress(progress_style(terminal),
                              options.shard.share_of(options.count) + options.regressions.size());
   options.on_slow_seed = [&](const std::string& line) {
     if (progress_style(terminal) != reports::ProgressStyle::kNone)
-      std::fprintf(stderr, "%s%s\n", progress.clear().c_str(), line.c_str());
+      print_progress("%s%s\n", progress.clear().c_str(), line.c_str());
   };
   Campaign campaign(std::move(options));
   const auto elapsed = [] { return reports::Progress::Elapsed(milliseconds_since_start()); };
   const Status ran = campaign.run(interrupted, [&](const CampaignProgress& p) {
-    std::fputs(progress.update(p.done, p.failures, elapsed()).c_str(), stderr);
+    print_progress("%s", progress.update(p.done, p.failures, elapsed()).c_str());
   });
   const CampaignProgress& end = campaign.progress();
-  if (ran) std::fputs(progress.finish(end.done, end.failures, elapsed()).c_str(), stderr);
+  if (ran) print_progress("%s", progress.finish(end.done, end.failures, elapsed()).c_str());
   for (const std::string& run : end.abandoned) {
     complain(run + " was still running, and has no verdict; repeat the command to run it again");
   }
+  if (end.skipped > 0) {
+    notes.push_back("skipped " + reports::counted(end.skipped, "seed") + " with a result in " +
+                    out + " for the same build and inputs; remove that folder to run all seeds");
+  }
   if (end.entries_kept + end.entries_dropped > 0) {
-    std::fprintf(
-        stderr,
-        "the corpus of another build or suite was replayed: %lu entries kept, %lu dropped\n",
-        end.entries_kept, end.entries_dropped);
+    print_note("the corpus of another build or suite was replayed: %lu entries kept, %lu dropped\n",
+               end.entries_kept, end.entries_dropped);
   }
   return ran;
 }
@@ -305,9 +312,12 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
   for (scenarios::SeedJob& job : options.regressions) job.plant = options.plant;
   reports::CampaignRecord record = campaign_record(program, arguments, *paths, options);
   catch_interrupts();
-  const auto notes = set_outdated_results_aside(arguments.out, record);
+  auto notes = set_outdated_results_aside(
+      arguments.out, record,
+      arguments.reuses_results ? test_of_inputs(options) : no_result_is_current);
+  if (notes && !arguments.reuses_results) notes->clear();
   Status ran = notes ? note_campaign(arguments.out, record) : Status(notes.error());
-  if (ran) ran = run_campaign(options, arguments.report.terminal);
+  if (ran) ran = run_campaign(options, arguments.report.terminal, *notes);
   record.finished = !interrupted();
   if (ran) ran = note_campaign(arguments.out, record);
   if (!ran) {
@@ -327,8 +337,8 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
   const bool is_sample =
       tests_all_stores(program, arguments) && !arguments.seeds && arguments.seed.empty();
   if (is_sample && exit == Exit::kPassed && !interrupted() && arguments.report.format == "text") {
-    std::printf("To test more, add --seeds 1000, or name a suite such as %s/%s.\n",
-                program.suites.c_str(), program.store_suites.back().back().c_str());
+    print_text("To test more, add --seeds 1000, or name a suite such as %s/%s.\n",
+               program.suites.c_str(), program.store_suites.back().back().c_str());
   }
   return interrupted() && exit != Exit::kViolation ? Exit::kInterrupted : exit;
 }
@@ -364,11 +374,12 @@ Exit run_bin(const Program& program, const SimArguments& arguments,
 }
 
 void add_campaign_options(CLI::App* command, const Program& program, SimArguments* arguments,
-                          const std::string& seeds_help) {
+ const std::string& default_seeds) {
   command
       ->add_option_function<std::string>(
-          "--seeds", [arguments](const std::string& text) { arguments->seeds = text; }, seeds_help)
-      ->default_str(arguments->seeds.value_or(std::to_string(kSeedsByDefault)));
+          all_names_of("--seeds"),
+          [arguments](const std::string& text) { arguments->seeds = text; }, "number of seeds, or a range A..B that includes both")
+      ->default_str(default_seeds);
   command->add_option("--seed", arguments->seed,
                       "run only this seed: decimal, 0x and hexadecimal, or a commit hash");
   command
@@ -417,14 +428,17 @@ void make_front_of_sim(CLI::App& command, Program& program,
   auto arguments = std::make_shared<SimArguments>();
   arguments->seeds = "1";
   arguments->max_failures = 1;
+  arguments->reuses_results = false;
   arguments->out = "out/WORKLOAD";
   command.add_option("ARGUMENT", arguments->scenarios, "for the node");
-  add_campaign_options(&command, program, arguments.get(), kSeedsHelp);
+  add_campaign_options(&command, program, arguments.get(), *arguments->seeds);
   command.callback([arguments, &command, make = add_options(command), &program] {
     arguments->names_determinism = command.count("--check-determinism") > 0;
     // Otherwise the results of other workloads would count for the exit status.
     if (CLI::Option* const out = command.get_option("--out"); out->count() == 0)
-      out->add_result("out/" + command.get_option("--workload")->as<std::string>())->run_callback();
+      out->add_result("out/" +
+                      workload_for_nodes(command.get_option("--workload")->as<std::string>()))
+          ->run_callback();
     program.exit = run_bin(program, *arguments, make);
   });
 }
@@ -436,12 +450,11 @@ void add_sim(CLI::App& app, Program& program) {
   command->add_option(
       "SCENARIO", arguments->scenarios,
       "scenario files, or folders of them (default: " + program.simulated_by_default() + ")");
-  std::string seeds_help = kSeedsHelp;
-  if (!program.store_suites.empty()) {
-    seeds_help +=
-        " (default without SCENARIO: " + std::to_string(kSeedsPerStore) + " for each store)";
-  }
-  add_campaign_options(command, program, arguments.get(), seeds_help);
+  std::string default_seeds = std::to_string(kSeedsByDefault);
+  if (!program.store_suites.empty())
+    default_seeds += "; without SCENARIO " + std::to_string(kSeedsPerStore) + " for each store";
+  if (program.add_bin_options) default_seeds.append("; with --bin or --server ") += kSeedsWithBin;
+  add_campaign_options(command, program, arguments.get(), default_seeds);
   const auto make = program.add_bin_options ? program.add_bin_options(*command) : nullptr;
   Program::MakeSuite make_suite = [](const auto&) { return std::vector<scenarios::Scenario>(); };
   if (program.add_server_options) make_suite = program.add_server_options(*command, program);

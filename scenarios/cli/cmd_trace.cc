@@ -43,8 +43,8 @@ Exit run_trace(const Program& program, const TraceArguments& arguments) {
   }
   const std::string text = arguments.format == "shiviz" ? reports::shiviz_log(run->trace)
                                                         : reports::perfetto_trace(*run);
-  if (std::fwrite(text.data(), 1, text.size(), stdout) == text.size() && std::fflush(stdout) == 0)
-    return Exit::kPassed;
+  arguments.format == "shiviz" ? print_text("%s", text.c_str()) : print_json_text(text);
+  if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return Exit::kPassed;
   complain("cannot write the trace to standard output");
   return Exit::kInfrastructure;
 }

@@ -1,4 +1,3 @@
-#include <cstdio>
 
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/terminal.h"
@@ -15,7 +14,7 @@ void add_version(CLI::App& app, Program& program) {
     if (*format == "json") {
       print_json({{"version", PLUMBLINE_VERSION}, {"build", scenarios::build_id()}});
     } else {
-      std::printf("plumbline %s\n", scenarios::build_id().c_str());
+      print_text("plumbline %s\n", scenarios::build_id().c_str());
     }
     program.exit = Exit::kPassed;
   });

@@ -73,18 +73,18 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
   const auto why =
       scenarios::find_causes(program.systems, *file, options, [&](std::uint64_t futures) {
         if (is_watched)
-          std::fprintf(stderr, "\r%s", reports::counted(futures, "forked run").c_str());
+          print_progress("\r\033[K%s", reports::counted(futures, "forked run").c_str());
       });
-  if (is_watched) std::fputs("\r\033[K", stderr);
+  if (is_watched) print_progress("\r\033[K");
   if (!why) {
     complain("this run does not fail with this build, so there is nothing to explain");
     return Exit::kNothingRan;
   }
   if (is_json || options.futures > 0) {
-    const std::string text = is_json ? reports::why_json(*why) : reports::why_text(*why);
-    std::fputs(reports::without_ci_commands(text).c_str(), stdout);
+    is_json ? print_json_text(reports::why_json(*why))
+            : print_text("%s", reports::why_text(*why).c_str());
   } else {
-    std::puts("To see when the failure became likely, add --futures 8.");
+    print_text("To see when the failure became likely, add --futures 8.\n");
   }
   if (const Status written = write_why(program, arguments, *file, *why); !written) {
     complain(written.error().detail);

@@ -46,7 +46,7 @@ int run(CLI::App& app, Program& program, int argc, char** argv);
 void add_format_option(CLI::App& command, std::string& format);
 
 // Makes the command a `sim --bin` with other options for the program. By default it runs one seed,
-// and stops at the first failure.
+// and stops at the first failure. It reuses no result.
 void make_front_of_sim(CLI::App& command, Program& program,
                        const std::function<Program::MakeScenario(CLI::App&)>& add_options);
 

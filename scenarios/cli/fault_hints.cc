@@ -27,7 +27,7 @@ std::string hint_about_run(const Program& program, const std::string& folder) {
   return "seed " + scenarios::seed_text(run->seed) + " (" + run->property +
          ") passes without faults that you did not name: " +
          scenarios::names_of({kinds.begin(), kinds.end()}) +
-         "; if the node need not survive them, pass --nemesis none, or use maelstrom test";
+         "; if the node need not survive them, pass --faults none, or use maelstrom test";
 }
 
 }  // namespace
@@ -43,7 +43,7 @@ std::vector<std::string> hints_about_faults(const Program& program,
   std::vector<reports::Cluster> groups = summary.value().clusters;
   std::erase_if(groups, [&](const auto& group) { return group.first().scenario != scenario.name; });
   if (!scenario.swarm && groups.empty() && scenario.cluster.nodes.low > 1)
-    return {scenario.name + " ran without faults; to test with some, pass --nemesis partition"};
+    return {scenario.name + " ran without faults; to test with some, pass --faults partition"};
   groups.resize(std::min(groups.size(), kHintsMax));
   std::vector<std::string> hints;
   for (const reports::Cluster& group : groups) {

@@ -1,9 +1,10 @@
 #include "scenarios/cli/follow_up.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <filesystem>
+#include <iterator>
 
+#include "real/inputs/variables.h"
 #include "reports/text.h"
 #include "reports/why.h"
 #include "scenarios/cli/shrunk_run.h"
@@ -12,6 +13,8 @@
 #include "scenarios/explore/chain_of_causes.h"
 #include "scenarios/explore/neighbours.h"
 #include "scenarios/explore/shrink.h"
+#include "scenarios/run/checkout.h"
+#include "scenarios/spec/scenario_file.h"
 
 namespace plumbline::cli {
 namespace {
@@ -42,6 +45,32 @@ bool can_prove_fix(const std::string& saved_run) {
   return run && run->neighbours &&
          reports::proves_fix({run->neighbours->failed.size(), run->neighbours->runs},
                              run->neighbours->runs);
+}
+
+// A fix may have been in the command line or in a variable, so the campaign's program takes the
+// place of the saved one. The saved path and runtimes stay, as far as they lead to the same files.
+void adopt_program(const FollowUp& campaign, scenarios::Scenario& saved) {
+  if (!saved.program) return;
+  scenarios::ProgramSpec& program = *saved.program;
+  program.follows_shell = true;
+  if (!campaign.programs.contains(saved.name)) return;
+  const auto scenario = scenarios::parse_scenario(campaign.programs.at(saved.name), "");
+  if (!scenario || !scenario->program || scenario->has_server() != saved.has_server()) return;
+  const scenarios::ProgramSpec now =
+      scenarios::in_folder(*scenario->program, scenario->program->folder);
+  if (program.shown_as.empty()) program.shown_as = program.folder;
+  program.folder = now.folder;
+  program.files = now.files;
+  program.command = now.command;
+  program.lockstep = now.lockstep;
+  const auto is_named = [](const std::string& one) {
+    return !real::locates_runtime(real::name_of_variable(one));
+  };
+  std::erase_if(program.variables, is_named);
+  std::ranges::copy_if(now.variables, std::back_inserter(program.variables), is_named);
+  if (!program.server) return;
+  program.server->is_launched = now.server->is_launched;
+  program.server->variables = now.server->variables;
 }
 
 struct Task {
@@ -98,7 +127,7 @@ void tell_story(const FollowUp& campaign, const Task& task, std::uint64_t second
                          .story = chain->story};
   if (!replace_file(folder / "why.json", reports::why_json(why))) return;
   const std::string page = record_shrunk_run(campaign.program, shrunk, folder);
-  if (!page.empty()) std::fprintf(stderr, "explained: %s\n", reports::plain(page).c_str());
+  if (!page.empty()) print_note("explained: %s\n", reports::plain(page).c_str());
 }
 
 }  // namespace
@@ -110,8 +139,15 @@ checker::Result<reports::Retest> FollowUp::retest(const reports::SuiteSummary& s
   };
   if (failure.saved_run.empty()) return refuse("no run of it was saved");
   Result<RunFile> run = scenarios::parse_run(failure.saved_run, "its run");
+  if (run) adopt_program(*this, run->scenario);
+  if (run && run->whole) adopt_program(*this, run->whole->scenario);
   const Status usable = run ? complete_run(program, *run, "its run") : run.error();
-  if (summary.builds != std::set{usable ? build_id_for(run->scenario) : scenarios::build_id()})
+  // Beside the campaign's program, regressions may have run others.
+  const auto is_of_this_program = [](const std::string& build) {
+    return build.substr(0, build.find(" node ")) == scenarios::build_id();
+  };
+  if (!std::ranges::all_of(summary.builds, is_of_this_program) ||
+      (usable && !summary.builds.contains(build_id_for(run->scenario))))
     return refuse("this program is not the build that ran the seeds");
   if (!usable) return refuse("this build refuses " + usable.error().detail);
   run->plant = plant;
@@ -122,8 +158,8 @@ checker::Result<reports::Retest> FollowUp::retest(const reports::SuiteSummary& s
 void FollowUp::explain_groups(const reports::SuiteSummary& summary, std::uint64_t seconds) const {
   std::vector<Task> tasks = seconds == 0 ? std::vector<Task>() : find_tasks(*this, summary);
   if (tasks.empty()) return;
-  std::fprintf(stderr, "examining %s for up to %lu s; --explain 0 skips this\n",
-               reports::counted(tasks.size(), "failure").c_str(), seconds);
+  print_note("examining %s for up to %lu s; --explain 0 skips this\n",
+             reports::counted(tasks.size(), "failure").c_str(), seconds);
   const std::uint64_t end = monotonic_seconds() + seconds;
   const auto seconds_left = [end] {
     return interrupted() ? 0 : end - std::min(end, monotonic_seconds());

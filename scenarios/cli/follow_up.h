@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "reports/tracking.h"
@@ -14,6 +15,7 @@ struct FollowUp {
   std::string out;
   std::string plant;  // of the campaign
   unsigned jobs = 1;
+  std::map<std::string, std::string> programs = {};  // see reports::CampaignRecord
 
   // For reports::track_failures(). It refuses if the results are of another build, because a pass
   // would then say nothing about the code that they have tested.

@@ -1,4 +1,3 @@
-#include <cstdio>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,6 +7,7 @@
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/doctor.h"
 #include "scenarios/cli/server_options.h"
+#include "scenarios/cli/terminal.h"
 #include "scenarios/procedures/system.h"
 #include "scenarios/programs/child.h"
 #include "scenarios/programs/program_system.h"
@@ -28,7 +28,7 @@ int main(int argc, char** argv) {
     return plumbline::programs::supervise_hosts();
   // The standard error of `rerun` becomes part of a verdict.
   if (plumbline::kIsQuickBuild && argc > 1 && std::string(argv[1]) != "rerun")
-    std::fprintf(stderr, "note: %s\n", plumbline::kQuickBuildNote);
+    print_note("note: %s\n", plumbline::kQuickBuildNote);
   // Each store, with the suites that test it when the command line names none.
   const std::vector<std::pair<System, std::vector<std::string>>> stores = {
       {map_system(), {"default"}},

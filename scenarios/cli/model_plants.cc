@@ -106,10 +106,10 @@ Walked walk_in_a_process(const ModelHunt& hunt, const std::string& plant,
 
 void tell_row(const PlantInfo& plant, const Walked& walked) {
   const std::string id = plant.id.empty() ? "clean" : plant.id;
-  std::printf("| %s | %s | %s | %llu | %llu | %.1f | %s |\n", id.c_str(), plant.title.c_str(),
-              walked.scope.c_str(), static_cast<unsigned long long>(walked.depth),
-              static_cast<unsigned long long>(walked.states), walked.seconds,
-              walked.property.c_str());
+  print_text("| %s | %s | %s | %llu | %llu | %.1f | %s |\n", id.c_str(), plant.title.c_str(),
+             walked.scope.c_str(), static_cast<unsigned long long>(walked.depth),
+             static_cast<unsigned long long>(walked.states), walked.seconds,
+             walked.property.c_str());
   std::fflush(stdout);
 }
 
@@ -147,8 +147,8 @@ Exit hunt_in_model(const ModelHunt& hunt) {
   const std::vector<PlantInfo> plants = scenarios::woven_plants();
   std::error_code ignored;
   if (!hunt.out.empty()) fs::create_directories(hunt.out, ignored);
-  std::printf("| plant | known bug | scope | depth | states | seconds | found by |\n");
-  std::printf("|---|---|---|---|---|---|---|\n");
+  print_text("| plant | known bug | scope | depth | states | seconds | found by |\n");
+  print_text("|---|---|---|---|---|---|---|\n");
   Exit exit = Exit::kPassed;
   for (const PlantInfo& plant : plants) {
     if (!is_wanted(plant, hunt.only)) continue;

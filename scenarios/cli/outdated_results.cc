@@ -2,7 +2,7 @@
 
 #include <filesystem>
 #include <fstream>
-#include <set>
+#include <map>
 
 #include "reports/json_fields.h"
 #include "reports/text.h"
@@ -14,21 +14,38 @@ namespace {
 namespace fs = std::filesystem;
 using reports::CampaignRecord;
 
-// Takes the scenarios that `next` has in another version out of the records, and returns them.
-std::set<std::string> take_changed_scenarios(std::vector<CampaignRecord>& records,
-                                             const CampaignRecord& next) {
-  std::set<std::string> changed;
-  for (CampaignRecord& record : records) {
+// The reason for each scenario. That of another version is empty.
+using ChangedScenarios = std::map<std::string, std::string>;
+
+ChangedScenarios find_changed_scenarios(const std::vector<CampaignRecord>& records,
+                                        const CampaignRecord& next, const std::string& results,
+                                        const WhyOutdated& why_outdated) {
+  ChangedScenarios changed;
+  for (const CampaignRecord& record : records) {
     for (const auto& [name, hash] : next.scenario_hashes) {
       const auto old = record.scenario_hashes.find(name);
-      if (old == record.scenario_hashes.end() || old->second == hash) continue;
-      changed.insert(name);
-      record.scenario_hashes.erase(old);
+      if (old != record.scenario_hashes.end() && old->second != hash) changed[name];
+    }
+  }
+  if (!why_outdated) return changed;
+  for (const std::string_view line : reports::lines_of(results)) {
+    const reports::Json json = reports::parsed(std::string(line));
+    const std::string scenario = reports::text_in(json, "scenario");
+    if (reports::text_in(json, "build") != next.build || changed.contains(scenario)) continue;
+    if (const auto reason = why_outdated(json)) changed[scenario] = *reason;
+  }
+  return changed;
+}
+
+void take_out_of_records(const ChangedScenarios& changed, std::vector<CampaignRecord>& records) {
+  for (CampaignRecord& record : records) {
+    for (const auto& [name, reason] : changed) {
+      record.scenario_hashes.erase(name);
       record.scenarios.erase(name);
+      record.programs.erase(name);
     }
   }
   std::erase_if(records, [](const CampaignRecord& record) { return record.scenarios.empty(); });
-  return changed;
 }
 
 // A guided search skips the jobs that its corpus lists as its own, but their results may be gone.
@@ -46,10 +63,11 @@ Status disown_corpus(const fs::path& path) {
 }
 
 Result<std::vector<std::string>> move_results(const fs::path& out, const CampaignRecord& next,
-                                              const std::set<std::string>& changed) {
-  const std::string text = reports::file_content(out / "results.jsonl").value_or("");
+                                              const std::string& text,
+                                              const ChangedScenarios& changed) {
   std::string kept;
   std::string outdated;
+  std::string reason;
   // Without the incomplete line that a killed campaign may have left.
   const std::string_view whole = std::string_view(text).substr(0, text.rfind('\n') + 1);
   for (const std::string_view line : reports::lines_of(whole)) {
@@ -59,6 +77,12 @@ Result<std::vector<std::string>> move_results(const fs::path& out, const Campaig
                             !changed.contains(scenario) &&
                             reports::text_in(json, "plant") == next.plant;
     (is_current || reports::text_in(json, "type") != "seed" ? kept : outdated).append(line) += '\n';
+    if (!changed.contains(scenario)) continue;
+    if (reason.empty()) reason = changed.at(scenario);
+    // With the same build, the explanation of this run would pass for that of the next one.
+    std::error_code ignored;
+    if (const std::string run = reports::text_in(json, "run"); reports::is_run_folder(run))
+      fs::remove(out / run / "shrunk/why.json", ignored);
   }
   if (outdated.empty()) return std::vector<std::string>();
   const fs::path aside = out / "outdated.jsonl";
@@ -68,24 +92,28 @@ Result<std::vector<std::string>> move_results(const fs::path& out, const Campaig
   if (written) written = replace_file(out / "results.jsonl", kept);
   if (!written) return written.error();
   const reports::SuiteSummary moved = reports::summarize(outdated);
-  return std::vector{reports::counted(moved.total(), "result") +
-                     " of another build, injected bug or version of a scenario, with " +
-                     reports::counted(moved.failures(), "failure") + ", moved to " +
-                     aside.string()};
+  return std::vector{
+      reports::counted(moved.total(), "result") +
+      (reason.empty() ? " of another build, injected bug or version of a scenario" : "") +
+      ", with " + reports::counted(moved.failures(), "failure") + ", moved to " + aside.string() +
+      (reason.empty() ? "" : ", because " + reason)};
 }
 
 }  // namespace
 
 Result<std::vector<std::string>> set_outdated_results_aside(const std::string& out,
-                                                            const CampaignRecord& next) {
+                                                            const CampaignRecord& next,
+                                                            const WhyOutdated& why_outdated) {
   const fs::path path = fs::path(out) / "campaigns.jsonl";
   auto records = reports::parse_campaigns(reports::file_content(path).value_or(""));
   const std::size_t foreign = std::erase_if(records, [&](const CampaignRecord& record) {
     return record.build != next.build || record.plant != next.plant;
   });
-  const std::set<std::string> changed = take_changed_scenarios(records, next);
+  const std::string results = reports::file_content(fs::path(out) / "results.jsonl").value_or("");
+  const ChangedScenarios changed = find_changed_scenarios(records, next, results, why_outdated);
+  take_out_of_records(changed, records);
   // The results first: only the records show which of them are outdated.
-  auto notes = move_results(out, next, changed);
+  auto notes = move_results(out, next, results, changed);
   if (!notes || (foreign == 0 && changed.empty())) return notes;
   std::string lines;
   for (const CampaignRecord& record : records) lines += reports::to_line(record) + "\n";

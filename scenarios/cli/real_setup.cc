@@ -11,6 +11,7 @@
 #include "reports/text.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/explore/futures.h"
+#include "scenarios/run/checkout.h"
 
 namespace plumbline::cli {
 namespace {
@@ -61,7 +62,8 @@ std::optional<scenarios::RunFile> RealSetup::adopt_simulated_run(const std::stri
   auto file = scenarios::load_run(fs::is_directory(run, unknown) ? run + "/run.json" : run);
   if (!file || !file->scenario.has_server()) return std::nullopt;
   scenarios::Scenario& scenario = file->scenario;
-  const scenarios::ProgramSpec program = *scenario.program;
+  const scenarios::ProgramSpec program =
+      scenarios::in_folder(*scenario.program, scenarios::choose_folder(*scenario.program, run));
   // The clients of a store meet the servers of a script only in the simulator.
   if (program.command.empty() || (scenario.system != "server" && !program.server->is_launched))
     return *file;

@@ -83,7 +83,7 @@ class RealShrinker {
     if (has_failed) keep(file, *result);
     if (!result) return false;
     fs::remove_all(trial_, ignored);
-    fmt::print(stderr, "{}: {}\n", reports::counted(file.scenario.faults.size(), "fault"),
+    print_note("%s: %s\n", reports::counted(file.scenario.faults.size(), "fault").c_str(),
                name_of(result->verdict));
     return has_failed;
   }
@@ -136,11 +136,12 @@ void print_shrunk(const RealShrink& arguments, const RealShrinker& shrinker, std
                        {"file", arguments.out},
                        {"report", shrinker.page()}});
   }
-  fmt::print("{} -> {}; the rest fails in {} of {} runs\n{}, {}\nscenario: {}\n",
-             reports::counted(before, "fault"),
-             reports::counted(left.scenario.faults.size(), "fault"), failures, kTriesOfResult,
-             left.verdict, left.property, arguments.out);
-  if (!shrinker.page().empty()) fmt::print("report: {}\n", shrinker.page());
+  const std::string text = fmt::format(
+      "{} -> {}; the rest fails in {} of {} runs\n{}, {}\nscenario: {}\n",
+      reports::counted(before, "fault"), reports::counted(left.scenario.faults.size(), "fault"),
+      failures, kTriesOfResult, left.verdict, left.property, arguments.out);
+  print_text("%s", text.c_str());
+  if (!shrinker.page().empty()) print_text("report: %s\n", shrinker.page().c_str());
 }
 
 }  // namespace

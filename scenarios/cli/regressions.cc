@@ -1,7 +1,6 @@
 #include "scenarios/cli/regressions.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <filesystem>
 
 #include "reports/text.h"
@@ -49,7 +48,7 @@ Result<Regressions> load_whole_regressions(const Program& program, const std::st
   Regressions all{std::move(*shrunk)};
   std::vector<std::string> lone;
   for (const std::string& file : json_files_of(folder)) {
-    const Result<scenarios::RunFile> run = load_run_argument(program, file);
+    const Result<scenarios::RunFile> run = load_run_as_test(program, file);
     if (!run) return run.error();
     const std::vector<scenarios::RunFile> companions = scenarios::companions_of(*run);
     if (companions.empty()) lone.push_back(file);
@@ -108,8 +107,8 @@ Result<Teeth> test_teeth(const Program& program, const std::vector<std::string>&
     teeth.rows.push_back(bite(program, file, *run, jobs));
     if (interrupted()) return Teeth{};
     const Teeth::Row& row = teeth.rows.back();
-    std::fprintf(stderr, "%-6s %s: %s\n", row.plant.c_str(), row.regression.c_str(),
-                 row.failure.empty() ? "passes" : row.failure.c_str());
+    print_note("%-6s %s: %s\n", row.plant.c_str(), row.regression.c_str(),
+               row.failure.empty() ? "passes" : row.failure.c_str());
   }
   return teeth;
 }

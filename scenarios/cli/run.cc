@@ -1,4 +1,3 @@
-#include <cstdio>
 #include <string>
 #include <vector>
 
@@ -6,6 +5,7 @@
 #include "real/command_line/manual.h"
 #include "real/command_line/parse.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/help.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/run/run_directory.h"
 
@@ -19,7 +19,9 @@ std::vector<std::string> known_names(const CLI::App& app) {
     if (!command->get_group().empty()) names.push_back(command->get_name());
   }
   for (const CLI::App* command : app.get_subcommands()) {
-    for (const CLI::Option* option : command->get_options()) names.push_back(option->get_name());
+    for (const CLI::Option* option : command->get_options()) {
+      for (const std::string& name : option->get_lnames()) names.push_back("--" + name);
+    }
     for (const std::string& name : known_names(*command)) names.push_back(name);
   }
   return names;
@@ -76,8 +78,9 @@ int run(CLI::App& app, Program& program, int argc, char** argv) {
   app.set_version_flag("--version", app.get_name() + " " + scenarios::build_id(),
                        "Print the version and the build, and exit");
   add_manual_options(app, manual_of(program));
+  add_help(app);
   if (argc == 1) {
-    std::fputs(first_steps(app, manual_of(program)).c_str(), stderr);
+    print_note("%s", first_steps(app, manual_of(program)).c_str());
     return static_cast<int>(Exit::kUsage);
   }
   if (const auto error = parse_arguments(app, argc, argv)) {

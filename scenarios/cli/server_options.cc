@@ -3,15 +3,18 @@
 #include "scenarios/cli/server_options.h"
 
 #include <algorithm>
-#include <cmath>
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/for_terminal.h"
+#include "scenarios/cli/bin_scenario.h"
 #include "scenarios/cli/server_scenario.h"
+#include "scenarios/cli/shared_options.h"
 #include "scenarios/cli/suite_files.h"
+#include "scenarios/run/checkout.h"
 #include "scenarios/servers/prepared_server.h"
 #include "scenarios/spec/scenario_file.h"
 
@@ -22,7 +25,9 @@ using scenarios::Scenario;
 
 constexpr const char* kServerGroup = "An unchanged server";
 constexpr const char* kLaunchSuite = "examples/servers/etcd-api";
-constexpr const char* kSharedWithBin[] = {"--workload", "--nodes", "--rate", "--faults"};
+// They take the place of a scenario.
+constexpr const char* kSharedWithBin[] = {"--workload", "--nodes", "--time",   "--rate",
+                                          "--clients",  "--keys",  "--faults", "--fault-interval"};
 // A simulated operation costs far more than a real one, so the clients pause longer.
 constexpr std::int64_t kSlowerClients = 8;
 
@@ -37,8 +42,9 @@ struct ServerArguments {
 
 scenarios::ProgramSpec server_program(const ServerArguments& given) {
   std::error_code error;
-  scenarios::ProgramSpec program{.command = {given.script + given.launch},
-                                 .folder = std::filesystem::current_path(error)};
+  scenarios::ProgramSpec program{
+      .command = {scenarios::relative_to_current_folder(given.script) + given.launch},
+      .folder = std::filesystem::current_path(error)};
   if (!given.level.empty()) program.levels = {given.level};
   program.server = {.is_launched = !given.launch.empty(), .may_lose_writes = given.may_lose_writes};
   return program;
@@ -51,16 +57,27 @@ std::string name_with_server(const ServerArguments& given, const std::string& na
   return plain.substr(plain.find('-') + 1) + "-" + name;
 }
 
-void read_shared_options(const CLI::App& sim, ServerRun& run) {
+// They are bound to the arguments of --bin.
+Status read_shared_options(const CLI::App& sim, ServerArguments& given) {
   const auto read = [&](const char* name, auto& value) {
     if (sim.count(name) > 0) sim.get_option(name)->results(value);
     return sim.count(name) > 0;
   };
+  ServerRun& run = given.run;
   run.names_workload = read("--workload", run.workload);
-  run.names_nodes = read("--nodes", run.nodes);
   run.names_faults = read("--faults", run.faults);
-  if (double rate = 0; read("--rate", rate))
-    run.rate = std::max<std::int64_t>(1, std::llround(rate));
+  read("--time", given.seconds);
+  read("--clients", run.client_count);
+  read("--keys", run.keys);
+  read("--fault-interval", run.fault_interval);
+  if (double rate = 0; read("--rate", rate)) run.set_rate(rate);
+  if (std::vector<std::string> levels; read("--level", levels)) {
+    if (levels.size() > 1)
+      return Error{Errc::kInvalid, "--level: a server is held to one level; name the strictest"};
+    given.level = level_named(levels.front());
+  }
+  std::vector<std::string> nodes;
+  return read("--nodes", nodes) ? run.set_nodes(nodes, kBinNodesMax) : Status();
 }
 
 Result<std::vector<Scenario>> suite_of_options(ServerArguments given) {
@@ -123,13 +140,15 @@ Result<std::vector<Scenario>> suite_of(const CLI::App& sim, const Program& progr
     if (sim.count(name) > 0 && !has_options)
       return Error{Errc::kInvalid, name + " requires --bin, or --server without a SCENARIO"};
   }
+  if (sim.count("--level") > 0 && sim.count("--server") == 0)
+    return Error{Errc::kInvalid, "--level requires --bin or --server"};
   if (sim.count("--server") + sim.count("--launch") == 0) return std::vector<Scenario>();
   std::ranges::replace(given.launch, '\n', ' ');
   const scenarios::ProgramSpec named = server_program(given);
   if (const std::string all = named.command.front() + " in " + named.folder;
       for_terminal(all) != all)
     return Error{Errc::kInvalid, for_terminal(all) + " is not printable UTF-8; use another name"};
-  read_shared_options(sim, given.run);
+  if (const Status read = read_shared_options(sim, given); !read) return read.error();
   return has_options ? suite_of_options(given) : suite_of_files(program, given, paths);
 }
 
@@ -139,24 +158,29 @@ Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
   const auto given = std::make_shared<ServerArguments>();
   for (const char* const name : kSharedWithBin)
     sim.get_option(name)->remove_needs(sim.get_option("--bin"));
+  sim.get_option("--level")->remove_needs(sim.get_option("--bin"));
+  // The defaults of servers are the same, except for these.
+  for (const auto& [name, of_servers] :
+       {std::pair("--workload", "register"),
+        {"--rate", "by the clients"},
+        {"--clients", "5, and a reader for each node"},
+        {"--faults", "partition,kill,pause,power-loss,power-loss-all"},
+        {"--fault-interval", "up to 3.5"}}) {
+    CLI::Option* const option = sim.get_option(name);
+    const std::string of_nodes = option->get_default_str();
+    option->default_str((of_nodes.empty() ? "none" : of_nodes) + "; with --server " + of_servers);
+  }
   const std::string usual_group = sim.option_defaults()->get_group();
   sim.option_defaults()->group(kServerGroup);
-  sim.add_option("--server", given->script,
-                 "script of any server, as for real; it takes --workload, --nodes, --rate and "
-                 "--faults too, and --seeds is 20")
+  sim.add_option("--server", given->script, "script of any server, as for real")
       ->excludes("--bin", "--plant");
   sim.add_option("--launch", given->launch,
                  "shell command that starts one server of etcd's API, as for real (default "
                  "SCENARIO: " +
                      std::string(kLaunchSuite) + ")")
       ->excludes("--bin", "--plant", "--server");
-  sim.add_option("--time", given->seconds, "instead of SCENARIO: simulated seconds of faults")
-      ->check(CLI::Range(1, 3'600))
-      ->capture_default_str()
-      ->needs("--server")
-      ->excludes("SCENARIO");
   given->run.add_finer_options(sim);
-  add_promise_options(sim, given->level, given->may_lose_writes);
+  add_loss_option(sim, given->may_lose_writes);
   sim.option_defaults()->group(usual_group);
   return [&sim, &program, given](const std::vector<std::string>& paths) {
     return suite_of(sim, program, *given, paths);

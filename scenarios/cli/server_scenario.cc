@@ -4,11 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "checker/history/names.h"
-#include "nodes/base/parse_number.h"
 #include "real/harness/server/own_workload.h"
 #include "real/harness/server/script_fit.h"
+#include "scenarios/cli/shared_options.h"
 #include "scenarios/explore/episodes.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
@@ -24,6 +25,7 @@ using scenarios::FaultKind;
 using scenarios::Scenario;
 
 constexpr std::int64_t kDefaultSeconds = 30;
+constexpr std::int64_t kServerKeysMax = 1'000;
 constexpr Duration kRecovery = seconds(60);
 // Below the million at which the values of one client would be those of the next.
 constexpr std::int64_t kOperationsMax = 900'000;
@@ -44,28 +46,25 @@ Result<Fault> fault_named(const std::string& name, const harness::ServerFile& fi
   return Error{Errc::kInvalid, "--faults: " + checker::unknown_name("fault", name, known)};
 }
 
-// Takes "5" or "0.5..20" as seconds. An empty text leaves the range.
+// An empty text leaves the range.
 Status read_seconds_range(const char* option, std::string_view text, scenarios::Range& ms) {
-  if (text.empty()) return {};
-  const auto read = [](std::string_view one) {
-    if (one.ends_with('s')) one.remove_suffix(1);
-    return parse_number<double>(one).value_or(-1);
-  };
-  const std::size_t dots = text.find("..");
-  const double low = read(text.substr(0, dots));
-  const double high = dots == std::string_view::npos ? low : read(text.substr(dots + 2));
-  if (!(low >= 0 && low <= high && high >= 0.1 && high <= 3'600)) {
-    return Error{
-        Errc::kInvalid,
-        fmt::format("{} {}: give seconds from 0.1 to 3600, such as 5 or 0..20", option, text)};
-  }
-  ms = {static_cast<std::int64_t>(low * 1'000), static_cast<std::int64_t>(high * 1'000)};
+  const Result<scenarios::Range> given = text.empty() ? ms : parse_seconds_range(option, text);
+  if (!given) return given.error();
+  ms = *given;
   return {};
 }
 
 std::int64_t whole_ms(Duration time) { return time.ns / milliseconds(1).ns; }
 
-void add_workload(const ServerRun& run, const harness::ServerFile& file, Scenario& scenario) {
+Status add_workload(ServerRun run, const harness::ServerFile& file, Scenario& scenario) {
+  if (run.keys > kServerKeysMax)
+    return Error{Errc::kInvalid,
+                 fmt::format("--keys {}: a server takes at most {}", run.keys, kServerKeysMax)};
+  if (!run.client_count.empty()) {
+    const Result<std::int64_t> count = parse_clients(run.client_count, run.nodes, 200);
+    if (!count) return count.error();
+    run.clients = *count;
+  }
   const std::string& workload = run.workload;
   const std::set<NodeId>& declared = file.declared().serving;
   const std::int64_t serving = declared.empty() ? run.nodes : std::ssize(declared);
@@ -90,29 +89,46 @@ void add_workload(const ServerRun& run, const harness::ServerFile& file, Scenari
                          .keys = run.keys,
                          .think_ms = {0, run.rate ? 0 : think_ms},
                          .timeout_ms = whole_ms(file.declared().answer_within)}};
+  return {};
 }
 
-auto adder_of_options(CLI::App& command) {
-  return [&command](const char* name, auto& value, const std::string& text) {
-    return command.add_option(name, value, "instead of SCENARIO: " + text)
-        ->needs("--server")
-        ->excludes("SCENARIO");
-  };
+CLI::Option* in_place_of_scenario(CLI::Option* option) {
+  return option->description("with --server, in place of SCENARIO: " + option->get_description())
+      ->needs("--server")
+      ->excludes("SCENARIO");
 }
 
 }  // namespace
 
-void add_promise_options(CLI::App& command, std::string& level, bool& may_lose_writes) {
-  command.add_option("--level", level, "guarantee to check (default: the strictest)")
-      ->needs("--server");
+void add_loss_option(CLI::App& command, bool& may_lose_writes) {
   command
       .add_flag("--may-lose-writes", may_lose_writes,
                 "the server does not promise durability: only the level and agreement are judged")
       ->needs("--server");
 }
 
+void add_promise_options(CLI::App& command, std::string& level, bool& may_lose_writes) {
+  command.add_option(all_names_of("--level"), level, "the guarantee to check")
+      ->transform(level_named)
+      ->default_str("the strictest")
+      ->needs("--server");
+  add_loss_option(command, may_lose_writes);
+}
+
+Status ServerRun::set_nodes(const std::vector<std::string>& values, std::int64_t most) {
+  const Result<NodesOption> given = parse_nodes(values, most);
+  if (!given) return given.error();
+  nodes = given->count;
+  names_nodes = true;
+  return {};
+}
+
+void ServerRun::set_rate(double given) { rate = std::max<std::int64_t>(1, std::llround(given)); }
+
 void ServerRun::add_options(CLI::App& command) {
-  const auto add = adder_of_options(command);
+  const auto add = [&](const char* name, auto& value, const std::string& text) {
+    return in_place_of_scenario(command.add_option(all_names_of(name), value, text));
+  };
   const auto note = [](bool& is_named) {
     return [&is_named](const std::string&) { is_named = true; };
   };
@@ -125,28 +141,36 @@ void ServerRun::add_options(CLI::App& command) {
       ->delimiter(',')
       ->each(note(names_faults))
       ->capture_default_str();
-  add("--nodes", nodes, "number of nodes")
-      ->check(CLI::Range(1, 15))
-      ->each(note(names_nodes))
-      ->capture_default_str()
+  const auto take_nodes = [this](const std::vector<std::string>& values) {
+    if (const Status good = set_nodes(values, 15); !good)
+      throw CLI::ValidationError(good.error().detail);
+  };
+  in_place_of_scenario(command.add_option_function<std::vector<std::string>>(
+                           all_names_of("--nodes"), take_nodes, "number of nodes"))
+      ->allow_extra_args(false)
+      ->default_str(std::to_string(nodes))
       ->excludes("--target");
-  add("--rate", rate, "operations a second of all clients (default: about 20 of each)")
-      ->check(CLI::Range(1, 100'000));
+  in_place_of_scenario(command.add_option_function<double>(
+                           "--rate", [this](double given) { set_rate(given); },
+                           "operations a second of all clients"))
+      ->default_str("about 20 of each")
+      ->check(CLI::Range(0.001, 1e5));
+  add("--clients", client_count, "number of clients; 2n is two for each node")
+      ->default_str("5, and a reader for each node");
+  add("--keys", keys, "number of keys")->check(CLI::Range(1, 100'000))->capture_default_str();
+  add("--fault-interval", fault_interval, "seconds between two faults, or a range A..B")
+      ->default_str("up to 3.5");
   add_finer_options(command);
 }
 
 void ServerRun::add_finer_options(CLI::App& command) {
-  const auto add = adder_of_options(command);
-  add("--clients", clients, "number of clients (default: 5, and a reader for each node)")
-      ->check(CLI::Range(1, 200));
-  add("--keys", keys, "number of keys")->check(CLI::Range(1, 1'000))->capture_default_str();
-  add("--fault-length", fault_length,
-      "seconds that a fault lasts, or a range A..B (default: up to 7)");
-  add("--fault-interval", fault_interval,
-      "seconds between two faults, or a range A..B (default: up to 3.5)");
+  in_place_of_scenario(command.add_option("--fault-length", fault_length,
+                                          "seconds that a fault lasts, or a range A..B"))
+      ->default_str("up to 7");
 }
 
 void ServerRun::complete(const harness::ServerFile& file, std::size_t targets) {
+  workload = workload_for_servers(workload);
   if (!names_workload && file.defines("generate")) workload = harness::kOwnWorkload;
   if (!names_nodes) nodes = file.declared().nodes.value_or(nodes);
   if (targets > 0) nodes = static_cast<std::int64_t>(targets);
@@ -175,7 +199,7 @@ Result<ServerRun::Plan> ServerRun::plan(const harness::ServerFile& file,
       whole_ms(declared.recover_within.value_or(std::max(kRecovery, declared.start_within)));
   scenario.duration_ms = ms + scenario.quiet_ms;
   scenario.cluster.nodes = nodes;
-  add_workload(*this, file, scenario);
+  if (const Status added = add_workload(*this, file, scenario); !added) return added.error();
   std::vector<Fault> kinds;
   for (const std::string& name : faults) {
     if (name == "none") continue;

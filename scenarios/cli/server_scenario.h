@@ -23,6 +23,7 @@ struct ServerRun {
   std::optional<std::int64_t> rate = {};
   std::string fault_length = {};
   std::string fault_interval = {};
+  std::string client_count = {};  // as --clients has it; it replaces `clients`
 
   // What the seeds have in common. The scenario has no faults yet.
   struct Plan {
@@ -30,6 +31,10 @@ struct ServerRun {
     std::vector<scenarios::Fault> kinds;
     scenarios::Pacing pacing;
   };
+
+  // As the options have them.
+  Status set_nodes(const std::vector<std::string>& values, std::int64_t most);
+  void set_rate(double given);
 
   void add_options(CLI::App& command);
   // Only those that `sim` does not have for --bin.
@@ -43,6 +48,8 @@ struct ServerRun {
 };
 
 void add_promise_options(CLI::App& command, std::string& level, bool& may_lose_writes);
+// Only the second of them.
+void add_loss_option(CLI::App& command, bool& may_lose_writes);
 
 // The paths of the settings that only the simulator obeys, separated by commas.
 std::string settings_without_effect(const scenarios::Scenario& scenario, const RealSetup& setup);

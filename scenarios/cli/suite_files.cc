@@ -21,6 +21,18 @@ namespace {
 
 namespace fs = std::filesystem;
 
+Result<scenarios::RunFile> load_run_for(const Program& program, const std::string& run,
+                                        bool is_test) {
+  const std::string path = fs::is_directory(run) ? (fs::path(run) / "run.json").string() : run;
+  Result<scenarios::RunFile> file = scenarios::load_run(path);
+  if (!file) return file;
+  for (auto* scenario : {&file->scenario, file->whole ? &file->whole->scenario : nullptr}) {
+    if (scenario != nullptr && scenario->program) scenario->program->follows_shell = is_test;
+  }
+  if (const Status known = complete_run(program, *file, path); !known) return known.error();
+  return file;
+}
+
 }  // namespace
 
 std::vector<std::string> json_files_of(const std::string& path) {
@@ -110,6 +122,7 @@ Result<std::vector<scenarios::Scenario>> load_suite(const Program& program,
   for (const std::string& file : suite_paths(program, paths, by_default)) {
     Result<scenarios::Scenario> scenario = scenarios::load_scenario(file);
     if (!scenario) return scenario.error();
+    if (scenario->program) scenario->program->follows_shell = true;
     if (const Status known = program.systems.complete(*scenario, file); !known) {
       return known.error();
     }
@@ -121,11 +134,11 @@ Result<std::vector<scenarios::Scenario>> load_suite(const Program& program,
 }
 
 Result<scenarios::RunFile> load_run_argument(const Program& program, const std::string& run) {
-  const std::string path = fs::is_directory(run) ? (fs::path(run) / "run.json").string() : run;
-  Result<scenarios::RunFile> file = scenarios::load_run(path);
-  if (!file) return file;
-  if (const Status known = complete_run(program, *file, path); !known) return known.error();
-  return file;
+  return load_run_for(program, run, /*is_test=*/false);
+}
+
+Result<scenarios::RunFile> load_run_as_test(const Program& program, const std::string& run) {
+  return load_run_for(program, run, /*is_test=*/true);
 }
 
 Status complete_run(const Program& program, scenarios::RunFile& file, const std::string& origin) {
@@ -166,7 +179,7 @@ Result<std::vector<scenarios::SeedJob>> load_regressions(const Program& program,
                                                          const std::string& out) {
   std::vector<scenarios::SeedJob> jobs;
   for (const std::string& file : json_files_of(folder)) {
-    Result<scenarios::RunFile> run = load_run_argument(program, file);
+    Result<scenarios::RunFile> run = load_run_as_test(program, file);
     if (!run) return run.error();
     scenarios::SeedJob job;
     job.request = scenarios::request_of(program.systems, *run);

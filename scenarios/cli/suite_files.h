@@ -50,7 +50,10 @@ void write_all_run_pages(const std::string& directory);
 
 // `run` may name a run.json or the folder that holds it.
 Result<scenarios::RunFile> load_run_argument(const Program& program, const std::string& run);
-// The same, and switches the plant of the run on.
+// The same for a test of today's code. A program then is the one that the shell's variables lead
+// to, even if those of the run lead to another.
+Result<scenarios::RunFile> load_run_as_test(const Program& program, const std::string& run);
+// The same as load_run_argument(), and switches the plant of the run on.
 Result<scenarios::RunFile> load_run_with_plant(const Program& program, const std::string& run);
 // What load_run_argument() does after reading: checks that this program has all that the run names.
 Status complete_run(const Program& program, scenarios::RunFile& file, const std::string& origin);

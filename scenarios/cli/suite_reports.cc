@@ -231,17 +231,21 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   Status followed;
   if (context.program != nullptr) {
     const std::string plant = campaigns.empty() ? "" : campaigns.back().plant;
-    followed = follow_up({*context.program, out, plant, context.jobs}, arguments, context, summary);
+    FollowUp campaign{*context.program, out, plant, context.jobs};
+    for (const reports::CampaignRecord& record : campaigns) {
+      for (const auto& [name, scenario] : record.programs) campaign.programs[name] = scenario;
+    }
+    followed = follow_up(campaign, arguments, context, summary);
   }
   Status written = write_suite_reports(out, summary);
   if (written) written = followed;
   if (arguments.format == "json") {
-    std::puts(reports::without_ci_commands(reports::suite_json(summary)).c_str());
+    print_json_text(reports::suite_json(summary) + "\n");
   } else {
     const reports::TableOptions table{.colour = use_color(arguments.terminal),
                                       .waits = arguments.waits};
-    std::printf("%s\nreport: %s\n", reports::suite_table(summary, table).c_str(),
-                (fs::path(out) / "suite.html").c_str());
+    print_styled(reports::suite_table(summary, table));
+    print_text("\nreport: %s\n", (fs::path(out) / "suite.html").c_str());
   }
   if (!written) complain(written.error().detail);
   return worst(exit_of(summary), written ? Exit::kPassed : Exit::kInfrastructure);

@@ -4,12 +4,15 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdarg>
 #include <cstdio>
 #include <cstdlib>
+#include <memory>
 
 #include "nodes/base/for_terminal.h"
+#include "nodes/base/utf8.h"
 #include "reports/text.h"
 
 namespace plumbline::cli {
@@ -37,6 +40,33 @@ void print_escaped(std::string_view lines, std::FILE* stream) {
   std::fputs(reports::without_ci_commands(for_terminal(lines)).c_str(), stream);
 }
 
+// The length of the code at the start of the text, or 0.
+std::size_t style_code_bytes(std::string_view text) {
+  if (text.starts_with("\r\x1b[K")) return 4;
+  if (!text.starts_with("\x1b[")) return 0;
+  const std::size_t end = text.find_first_not_of("0123456789;", 2);
+  return end != text.npos && text[end] == 'm' ? end + 1 : 0;
+}
+
+void print_with_styles(std::string_view text, std::FILE* stream) {
+  std::string out;
+  for (std::size_t at = 0; at < text.size();) {
+    const std::size_t code = style_code_bytes(text.substr(at));
+    const std::size_t end = code > 0 ? at + code : text.find_first_of("\r\x1b", at + 1);
+    const std::string_view piece = text.substr(at, end - at);
+    out += code > 0 ? std::string(piece) : for_terminal(piece);
+    at += piece.size();
+  }
+  std::fputs(reports::without_ci_commands(out).c_str(), stream);
+}
+
+[[gnu::format(printf, 1, 0)]] std::string format_values(const char* format, std::va_list values) {
+  char* text = nullptr;
+  if (::vasprintf(&text, format, values) < 0) return {};
+  const std::unique_ptr<char, void (*)(void*)> owner(text, std::free);
+  return text;
+}
+
 }  // namespace
 
 bool use_color(const TerminalOptions& options) {
@@ -55,18 +85,44 @@ reports::ProgressStyle progress_style(const TerminalOptions& options) {
 void print_text(const char* format, ...) {
   std::va_list values;
   va_start(values, format);
-  char* text = nullptr;
-  const int length = ::vasprintf(&text, format, values);
+  print_escaped(format_values(format, values), stdout);
   va_end(values);
-  if (length < 0) return;
-  print_escaped(text, stdout);
-  std::free(text);
+}
+
+void print_note(const char* format, ...) {
+  std::va_list values;
+  va_start(values, format);
+  print_escaped(format_values(format, values), stderr);
+  va_end(values);
 }
 
 void print_errors(const std::string& lines) { print_escaped(lines, stderr); }
 
-void print_json(const reports::Json& json) {
-  std::puts(reports::without_ci_commands(reports::dumped(json)).c_str());
+void print_styled(const std::string& text) { print_with_styles(text, stdout); }
+
+void print_progress(const char* format, ...) {
+  std::va_list values;
+  va_start(values, format);
+  print_with_styles(format_values(format, values), stderr);
+  va_end(values);
+}
+
+void print_json(const reports::Json& json) { print_json_text(reports::dumped(json) + "\n"); }
+
+void print_json_text(const std::string& json) {
+  std::string out;
+  for (std::string_view rest = json; !rest.empty();) {
+    const std::string character(rest.substr(0, std::max<std::size_t>(1, character_bytes(rest))));
+    rest.remove_prefix(character.size());
+    if (for_terminal(character) == character) {
+      out += character;
+      continue;
+    }
+    const std::string quoted = reports::Json(character).dump(
+        -1, ' ', /*ensure_ascii=*/true, reports::Json::error_handler_t::replace);
+    out.append(quoted, 1, quoted.size() - 2);
+  }
+  std::fputs(reports::without_ci_commands(out).c_str(), stdout);
 }
 
 void complain(const std::string& line) {

@@ -17,14 +17,23 @@ struct TerminalOptions {
 bool use_color(const TerminalOptions& options);
 reports::ProgressStyle progress_style(const TerminalOptions& options);
 
-// Like printf, for lines with text from a node or a file. Neither a terminal nor a CI server obeys
-// what this and the next three print.
+// The commands print only through the following functions. They escape what a terminal or a CI
+// server would obey, so a caller need not know whether its text comes from a node or a file.
+
+// Like printf, on standard output and on standard error.
 [[gnu::format(printf, 1, 2)]] void print_text(const char* format, ...);
+[[gnu::format(printf, 1, 2)]] void print_note(const char* format, ...);
 // Lines on standard error.
 void print_errors(const std::string& lines);
 
-// One line on standard output.
+// These two keep the codes that colour a text or clear a line, which reports/terminal.h writes.
+// The first is for standard output, and the second for standard error.
+void print_styled(const std::string& text);
+[[gnu::format(printf, 1, 2)]] void print_progress(const char* format, ...);
+
+// On standard output, with the escapes of JSON. The first adds the end of the line.
 void print_json(const reports::Json& json);
+void print_json_text(const std::string& json);
 
 // "<program>: <line>" on standard error.
 void complain(const std::string& line);

@@ -17,9 +17,9 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def plumbline(self, *words, code=0, cwd="."):
+    def plumbline(self, *words, code=0, cwd=".", **more):
         # Debian's runtimes come before the shims of a version manager, which start slowly.
-        variables = {"PATH": f"/usr/bin:{os.environ['PATH']}", "PLUMBLINE_EXPLAIN": "0"}
+        variables = {"PATH": f"/usr/bin:{os.environ['PATH']}", "PLUMBLINE_EXPLAIN": "0", **more}
         done = subprocess.run([support.given.plumbline, *words], cwd=self.folder / cwd, text=True,
                               env=variables, capture_output=True, check=False)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)

@@ -101,6 +101,9 @@ void take_verdict(const Json& json, const std::string& file, RunFiles& run) {
                           static_cast<std::uint32_t>(count_in(stall, "node")),
                           text_in(stall, "text")});
   }
+  for (const Json& caution : member(json, "notes")) {
+    if (caution.is_string()) run.notes.push_back(caution.get<std::string>());
+  }
   run.death = death_in(json);
   run.at_ns = nanoseconds_in(json, "at_ms");
   if (count_in(json, "at_event") != 0) run.at_event = count_in(json, "at_event");

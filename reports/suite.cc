@@ -72,6 +72,10 @@ class Collector {
       note(fmt::format("not tested, because the cluster cannot make these faults: {}",
                        fmt::join(summary_.faults_impossible, ", ")));
     }
+    for (const auto& [shape, caution] : cautions_) {
+      note(fmt::format("{} ({}, first {} of {})", caution.text, counted(caution.seeds, "seed"),
+                       seed_text(caution.first.seed), caution.first.scenario));
+    }
     if (repeated_ > 0) note(counted(repeated_, "repeated record") + " counted once");
     std::sort(summary_.seeds.begin(), summary_.seeds.end(), [](const auto& a, const auto& b) {
       return std::tie(a.scenario, a.seed, a.future) < std::tie(b.scenario, b.seed, b.future);
@@ -93,6 +97,12 @@ class Collector {
 
  private:
   using ClusterKey = std::tuple<SeedVerdict, std::string, std::string>;
+
+  struct Caution {
+    std::string text;  // of the first seed
+    SeedLine first;
+    std::uint64_t seeds = 0;
+  };
 
   void note(std::string text) { summary_.notes.push_back(std::move(text)); }
 
@@ -160,6 +170,7 @@ class Collector {
     faults(json, line);
     add_first_writes(json, summary_.first_writes);
     probes(json);
+    cautions(json, line);
     if (json.contains("messages")) summary_.traffic[line.scenario].add(json);
     add_up(member(json, "excuses"), summary_.excuses);
     add_up(member(json, "skipped"), summary_.skipped);
@@ -169,6 +180,19 @@ class Collector {
       cluster(json, line);
     }
     summary_.seeds.push_back(std::move(line));
+  }
+
+  // Cautions that begin with the same words are one. Numbers, and so nodes, do not count.
+  void cautions(const Json& json, const SeedLine& line) {
+    constexpr std::size_t kLettersCompared = 40;
+    for (const Json& text : member(json, "notes")) {
+      if (!text.is_string()) continue;
+      std::string shape = text.get<std::string>();
+      std::erase_if(shape, [](char c) { return c < 'a' || c > 'z'; });
+      Caution& caution = cautions_[shape.substr(0, kLettersCompared)];
+      if (caution.seeds++ == 0 || comes_before(line, caution.first))
+        caution = {text.get<std::string>(), line, caution.seeds};
+    }
   }
 
   void functions(const Json& json) {
@@ -240,6 +264,7 @@ class Collector {
 
   SuiteSummary summary_;
   std::map<ClusterKey, Cluster> clusters_;
+  std::map<std::string, Caution> cautions_;
   std::map<ClusterKey, TraitCounts> failing_traits_;
   std::map<std::string, TraitCounts> passing_traits_;  // by scenario
   std::map<std::string, std::string> hashes_;

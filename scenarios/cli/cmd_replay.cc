@@ -143,6 +143,7 @@ std::string text_of_verdict(const scenarios::RunFile& file, const Replayed& repl
     text += "  " + reports::plain(result.stalls[i].text) + "\n";
   for (const std::string_view line : reports::lines_of(result.nodes))
     text += "  " + reports::plain(line) + "\n";
+  for (const std::string& caution : result.cautions) text += "note: " + caution + "\n";
   if (!result.last_output.empty()) text += "its last output:\n" + result.last_output;
   if (replayed.death) text += death_text(*replayed.death, result.sentence);
   if (!result.unused_overrides.empty()) {

@@ -172,6 +172,7 @@ std::string verdict_json(const RunResult& result, const RunFile& run) {
     verdict["stalls"].push_back(
         {{"kind", stall.kind}, {"node", stall.node.value}, {"text", stall.text}});
   }
+  if (!result.cautions.empty()) verdict["notes"] = result.cautions;
   if (!result.nodes.empty()) verdict["nodes"] = result.nodes;
   if (!result.last_output.empty())
     verdict["death"] = {{"node", result.failed_node}, {"message", result.last_output}};
@@ -267,6 +268,7 @@ std::string to_json(const ResultLine& line) {
   json["trace_hash"] = result.is_interrupted ? "" : hex16(result.trace_hash);
   json["events"] = result.events;
   add_counts(json, result);
+  if (!result.cautions.empty()) json["notes"] = result.cautions;
   if (!result.excuses.empty()) json["excuses"] = result.excuses;
   if (!result.skipped.empty()) json["skipped"] = result.skipped;
   json["durable_images_checked"] = result.durable_images_checked;

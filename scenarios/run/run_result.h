@@ -106,6 +106,8 @@ struct RunResult {
   std::map<std::string, std::uint64_t> inputs = {};  // see real/inputs/inputs.h
   bool has_all_inputs = false;                       // otherwise some program was not traced
   std::map<std::string, std::uint64_t> logs = {};    // a hash of all that each one got
+  // What the run has not established, and what else a reader of the verdict should know.
+  std::vector<std::string> cautions = {};
 };
 
 // Adds up what became of the operations and of the faults.

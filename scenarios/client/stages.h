@@ -47,6 +47,9 @@ struct Stages {
   std::set<NodeId> serving = {};  // the nodes that get clients; empty: all
   // A node that has just become ready may still have to find its leader.
   Duration rehearsal_patience = seconds(10);
+
+  // -- Set by the run. These absent nodes still run, so what they answer in the end counts.
+  std::set<NodeId> may_refuse = {};
 };
 
 }  // namespace plumbline::scenarios

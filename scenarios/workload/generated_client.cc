@@ -275,12 +275,24 @@ class GeneratedClient final : public ClientLoop {
     return reads;
   }
 
+  // A damaged node may refuse, but must not give wrong data. One timeout there is enough.
+  void read_if_it_answers(Yield& yield, NodeId node, const Call& call,
+                          std::vector<std::size_t>& round) {
+    if (!stages_.may_refuse.contains(node) || silent_.contains(node)) return;
+    std::ranges::copy(read_at(yield, node, call), std::back_inserter(round));
+    if (last().outcome == checker::Outcome::kUnknown) silent_.insert(node);
+  }
+
   // Asks all nodes, until at least one has answered.
   void read_everywhere(Yield& yield, const Call& call, std::vector<std::size_t>& round) {
     for (const std::size_t before = round.size();; wait(yield, kTryAgainAfter)) {
       const std::vector<NodeId> nodes = serving_nodes();
       for (const NodeId node : nodes.empty() ? std::vector{node_} : nodes)
         std::ranges::copy(read_at(yield, node, call), std::back_inserter(round));
+      for (const NodeId node : nodes_) {
+        if (nodes.empty() ? node != node_ : std::ranges::count(nodes, node) == 0)
+          read_if_it_answers(yield, node, call, round);
+      }
       if (round.size() > before || nodes.empty()) break;
     }
     for (const NodeId node : nodes_) stages_.refusals.erase(reader_of(node));
@@ -328,6 +340,7 @@ class GeneratedClient final : public ClientLoop {
   std::size_t last_ = 0;
   int failures_in_a_row_ = 0;
   std::vector<std::size_t> final_round_;
+  std::set<NodeId> silent_;
 };
 
 }  // namespace

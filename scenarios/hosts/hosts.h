@@ -57,6 +57,9 @@ struct Options {
   // Called once if the run cannot go on. `kind` is that of supervisor::Stopped.
   std::function<void(NodeId host, const std::string& kind, const std::string& text)> on_stop = {};
   real::FolderView view = {};
+  // A server has written to a file. The path is one on its disk, or an absolute one if no loss of
+  // power reaches the file.
+  std::function<void(NodeId server, const std::string& path)> on_write = {};
 };
 
 // The supervisor of one run. A Host keeps it alive.

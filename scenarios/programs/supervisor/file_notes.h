@@ -29,6 +29,7 @@ enum class FileVerb : std::uint8_t {
   kFull,         // id or text
   kReadFailed,   // id; a: the offset
   kWriteFailed,  // id; a: the offset; b: the size
+  kStrayWrite,   // text: the absolute path of a file that no loss of power reaches
   // From here on, thread `b` waits for kDone.
   kSync,  // id or text; a: 1 for fdatasync
   kSyncAll,

@@ -193,7 +193,7 @@ TEST_F(Files, AFullDiskTakesOnlyWhatFits) {
                 "stat -fc '%a %b' ."),
             "40960 f\n0\n8 10\n");
   simulation.set_disk_faults(kServer, {.full = true});
-  EXPECT_EQ(run("seq 1000 1<>g; seq 9 >/tmp/other; seq 9 >>g"),
+  EXPECT_EQ(run("seq 1000 1<>g; seq 9 >/run/other; seq 9 >>g"),
             "seq: write error: No space left on device\n");
 }
 

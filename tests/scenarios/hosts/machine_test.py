@@ -21,11 +21,11 @@ class Machine(Hosted):
                 run = self.on_hosts(f"1:cd {folder} && readlink old && (rm old; mkdir new)")
                 self.assertEqual((run.stdout, os.listdir(folder)), ("text\n", ["old"]))
 
-    def test_temporary_folders_are_writable_and_shared_memory_is_of_one_host(self):
+    def test_temporary_folders_and_shared_memory_are_writable_and_of_one_host(self):
         files = [f"{top}/{self.folder.name}-x" for top in ("/dev/shm", "/run", "/tmp", "/var/tmp")]
         words = " ".join(files)
         run = self.on_hosts(f"1:touch {words}", f"9:sleep 1; ls {words}")
-        self.assertEqual((run.stdout.split(), run.stderr.count("\n")), (files[1:], 1))
+        self.assertEqual((run.stdout.split(), run.stderr.count("\n")), (files[1:2], 3))
         self.assertFalse(any(map(os.path.exists, files)))
 
     def test_a_process_changes_its_user_once(self):

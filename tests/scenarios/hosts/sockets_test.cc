@@ -97,7 +97,7 @@ s.send(b'a'))");
 }
 
 TEST_F(Sockets, PathOfAnotherHostIsRefusedByName) {
-  const std::string start = "s = socket(AF_UNIX); path = '/run/plumbline-hosts/n1-tmp/socket'\n";
+  const std::string start = "s = socket(AF_UNIX); path = '/run/plumbline-hosts/n1/tmp/socket'\n";
   EXPECT_EQ(python(kOne, start + "s.bind(path); s.listen()"), "");
   const std::string log = python(kTwo, start + "show(s.connect, path)");
   EXPECT_TRUE(log.ends_with("use TCP between hosts\nECONNREFUSED;")) << log;

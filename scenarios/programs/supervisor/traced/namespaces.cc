@@ -117,8 +117,6 @@ void mount_run(std::int64_t servers) {
     fs::create_directory(folder_of_host(node));
     cover(folder_of_host(node), "755");
     fs::create_directory(folder_of_host(node) + "/data");
-    fs::create_directory(folder_of_host(node) + "-tmp");
-    fs::permissions(folder_of_host(node) + "-tmp", fs::perms::all | fs::perms::sticky_bit);
   }
 }
 

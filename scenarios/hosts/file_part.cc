@@ -148,7 +148,12 @@ class FilePart final : public Part {
     return name.attributes ? *name.attributes : not_stored_;
   }
 
+  void report_write(const std::string& path) const {
+    if (link_.options.on_write) link_.options.on_write(link_.world.self, path);
+  }
+
   void apply(const Note& note) {
+    if (FileVerb{note.verb} == FileVerb::kStrayWrite) return report_write(note.text);
     make_directories(sim::DiskState::parent_of(note.text));
     if (FileVerb{note.verb} == FileVerb::kCreate) return create(note);
     const auto [name, path] = file_of(note);
@@ -157,7 +162,7 @@ class FilePart final : public Part {
       case FileVerb::kPage:
         if (read_piece(*name.file, note.a, note.bytes.size()) == note.bytes) return;
         [[fallthrough]];
-      case FileVerb::kWrite: return disk_.write(name, path, note.a, note.bytes);
+      case FileVerb::kWrite: report_write(path); return disk_.write(name, path, note.a, note.bytes);
       case FileVerb::kResize: return disk_.resize(name, path, note.a);
       case FileVerb::kReserve: return name.file->reserve(note.a);
       case FileVerb::kRemove: return disk_.remove(path);

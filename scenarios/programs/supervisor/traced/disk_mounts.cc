@@ -2,7 +2,9 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <linux/magic.h>
 #include <sys/mount.h>
+#include <sys/statfs.h>
 
 #include <cerrno>
 #include <cstring>
@@ -27,10 +29,21 @@ void protect_other_disks(const Host& host) {
   }
 }
 
+// Takes away the view of a temporary folder that the clients share. An overlay on top of it would
+// be one too many in a container. False if Linux allows no overlay there.
+bool uncover_temporary(const char* folder) {
+  struct statfs facts {};
+  return !fs::is_symlink(folder) && ::statfs(folder, &facts) == 0 &&
+         facts.f_type == OVERLAYFS_SUPER_MAGIC && ::umount2(folder, MNT_DETACH) == 0;
+}
+
 // The folders are opened first, because the mount of one may hide another.
-std::map<std::string, Descriptor> open_host_folders(const Host& host) {
+std::map<std::string, Descriptor> open_own_folders(const Host& host) {
   const std::set<std::string> needed = {"/", "/dev", "/etc", "/proc", "/run", "/sys", "/usr"};
   std::map<std::string, Descriptor> folders;
+  for (const char* folder : {"/tmp", "/var/tmp"}) {
+    if (uncover_temporary(folder)) folders.emplace(folder, ::open(folder, O_RDONLY | O_CLOEXEC));
+  }
   for (const std::string& folder : host.host_folders) {
     std::error_code missing;
     const std::string whole = fs::canonical(folder, missing);
@@ -72,8 +85,10 @@ DiskRoots mount_disk(const Host& host) {
   const std::string disk = folder_of_host(host.node) + "/";
   for (const fs::path& old : std::set<fs::path>(fs::directory_iterator(disk), {}))
     fs::remove_all(old);
+  fs::create_directory(disk + "tmp");
+  fs::permissions(disk + "tmp", fs::perms::all | fs::perms::sticky_bit);
   DiskRoots roots = {{disk, ""}};
-  for (const auto& [folder, real] : open_host_folders(host)) {
+  for (const auto& [folder, real] : open_own_folders(host)) {
     mount_own_view(folder, real, fmt::format("{}layers/{}", disk, roots.size()));
     roots[folder + "/"] = "changes" + folder + "/";
   }

@@ -12,8 +12,8 @@ namespace plumbline::programs::supervisor {
 // Both end with a slash, but the disk's root is empty.
 using DiskRoots = std::map<std::string, std::string>;
 
-// Gives a server an empty disk and its own view of HOST_FOLDERS. Each host can only read the disks
-// of the others. Throws Stopped.
+// Gives a server an empty disk with its $TMPDIR, and its own view of HOST_FOLDERS, /tmp and
+// /var/tmp. Each host can only read the disks of the others. Throws Stopped.
 DiskRoots mount_disk(const Host& host);
 std::optional<std::string> disk_path_of(const DiskRoots& roots, const std::string& real_path);
 std::string real_path_of(const DiskRoots& roots, const std::string& disk_path);

@@ -68,13 +68,16 @@ class FileModel final : public Model {
     return mirror_.watches_pages() ? std::optional(next_report_) : std::nullopt;
   }
 
-  void shut_down() override { mirror_.report_all_pages(); }
+  void shut_down() override {
+    mirror_.report_all_pages();
+    mirror_.report_stray_mappings();
+  }
 
  private:
   void map(Thread& thread, const Call& call) {
     program_.scheduler.make_call_instant();
     const RealFile file = find_file(program_, thread, call, {.folder = 4});
-    if (mirror_.id_of(file) == 0) return;
+    if (file.record == nullptr) return;
     const long address = thread.attempt(call);
     if (address < 0) return;
     if (call.args[2] & PROT_WRITE) return mirror_.watch_pages(file);

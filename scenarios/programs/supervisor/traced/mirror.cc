@@ -135,6 +135,11 @@ bool Mirror::is_on_disk(const RealFile& file) const {
   return S_ISDIR(file.status.st_mode) ? name_on_disk(file).has_value() : id_of(file) != 0;
 }
 
+bool Mirror::is_stray(const RealFile& file) const {
+  return host.is_server() && S_ISREG(file.status.st_mode) && file.status.st_nlink > 0 &&
+         file.status.st_dev != shared_memory_ && id_of(file) == 0 && !name_on_disk(file);
+}
+
 void Mirror::track(RealFile& file) {
   if (id_of(file) != 0) return;
   FileRecord& record = add_record(file);
@@ -173,6 +178,7 @@ void Mirror::touch(RealFile& file, std::optional<Nanos> time) {
   if (file.record == nullptr) track(file);
   file.record->modified = time.value_or(program.scheduler.last_reading() + program.wall_offset);
   send(FileVerb::kTime, file, file.record->modified);
+  if (is_stray(file)) host.notes.push_back(file_note(FileVerb::kStrayWrite, 0, file.path()));
   program.scheduler.count_progress();
   if (has_inotify) program.scheduler.wake({Event::kFiles});
 }
@@ -248,6 +254,13 @@ void Mirror::sync_all(Thread& thread) {
 void Mirror::watch_pages(const RealFile& file) {
   const std::uint64_t id = id_of(file);
   if (id != 0) mapped_.emplace(id, Mapped{reopen(file, O_RDONLY)});
+  if (is_stray(file)) stray_mappings_.insert(file.path());
+}
+
+void Mirror::report_stray_mappings() {
+  for (const std::string& path : stray_mappings_) {
+    if (find_file(path).exists()) host.notes.push_back(file_note(FileVerb::kStrayWrite, 0, path));
+  }
 }
 
 void Mirror::report_all_pages() {

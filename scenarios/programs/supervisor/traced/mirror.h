@@ -51,7 +51,7 @@ FileRecord& add_record(RealFile& file);
 std::string read_bytes(const Descriptor& file, std::int64_t offset, std::int64_t size_max);
 
 // Reports the changes of a host's files to its simulated disk. For a file that is not on that disk,
-// such as one in /tmp, its functions only keep the record.
+// such as one in /run, its functions only keep the record.
 class Mirror {
  public:
   explicit Mirror(Host& host);
@@ -97,6 +97,8 @@ class Mirror {
   void watch_pages(const RealFile& file);
   bool watches_pages() const { return !mapped_.empty(); }
   void report_all_pages();
+  // Before the host ends: reports the mapped files that are not on its disk as written.
+  void report_stray_mappings();
 
   Host& host;
   Program& program;
@@ -109,6 +111,8 @@ class Mirror {
   };
 
   void restore(const Note& note);
+  // Whether a server's file is neither on its disk nor in its shared memory.
+  bool is_stray(const RealFile& file) const;
   void report_pages(std::uint64_t id, Mapped& mapped);
 
   DiskRoots roots_;
@@ -116,7 +120,8 @@ class Mirror {
   std::map<std::uint64_t, std::string> restored_;  // paths by id
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Mapped> mapped_;  // by id
-  std::set<ThreadId> failed_;               // whose answer is an error
+  std::set<std::string> stray_mappings_;
+  std::set<ThreadId> failed_;  // whose answer is an error
   std::int64_t capacity_ = 0;
   std::int64_t used_ = 0;
   bool is_full_ = false;

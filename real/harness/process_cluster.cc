@@ -17,6 +17,7 @@
 #include "real/harness/node_process.h"
 #include "real/harness/server/own_workload.h"
 #include "real/harness/server/script_phases.h"
+#include "real/harness/server/script_run.h"
 #include "real/harness/text_log.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
@@ -30,6 +31,7 @@ using scenarios::Scenario;
 namespace {
 
 constexpr Duration kReadyPoll = milliseconds(5);
+constexpr Duration kFollowScriptEvery = milliseconds(20);
 constexpr NodeId kObserver{999};
 
 // So that a node of a cluster that was not ended well is refused by the next one's.
@@ -55,6 +57,7 @@ ProcessCluster::ProcessCluster(real::EventLoop& loop, const Scenario& scenario,
 ProcessCluster::~ProcessCluster() { end_processes(); }
 
 void ProcessCluster::end_processes() {
+  script_run_.reset();
   observer_.reset();
   client_nodes_.clear();
   // All at once, so that none sees the others go one by one.
@@ -210,24 +213,54 @@ Status ProcessCluster::start_nodes(Duration limit) {
   std::vector<NodeId> first = nodes_;
   std::erase_if(first, [this](NodeId node) { return node.value > scenario_.cluster.nodes.low; });
   if (const Status observed = is_foreign() ? observe() : Status(); !observed) return observed;
+  if (script_ != nullptr) begin_script_run(limit);
   for (const NodeId node : first) {
     if (script_ != nullptr) process(node).set_variables(script_->variables_of(node));
     if (const Status started = process(node).start(); !started) return started;
   }
-  for (TrueTime until = now() + limit;;) {
+  for (const TrueTime until = now() + limit;;) {
     if (options_.interrupted && options_.interrupted())
       return Error{Errc::kIo, "interrupted while the nodes were starting"};
-    if (script_ != nullptr && script_->is_setting_up()) until = now() + limit;
     if (const auto mistake = mistake_at_start()) return Error{Errc::kInvalid, *mistake};
     if (all_are_ready(first)) return is_foreign() ? Status() : observe();
-    if (now() >= until) return explain_slow_start(first, limit);
+    if (now() >= until && script_ == nullptr) {
+      const std::string ready = is_foreign() ? "were ready" : "printed \"ready: \"";
+      return Error{Errc::kIo, "not all processes " + ready + " within " +
+                                  std::to_string(limit.ns / 1'000'000'000) +
+                                  " s; their logs are in " + options_.directory};
+    }
     loop_.run_until([] { return false; }, kReadyPoll);
   }
 }
 
+// The store of `sibling-disk` has had a run of its own before.
+void ProcessCluster::begin_script_run(Duration start_within) {
+  const bool is_first = !script_run_;
+  script_run_ = std::make_unique<ScriptRun>(ScriptWorld{
+      *this, scenario_, recorder_, *script_, script_clients_, servers_, slots_, periods_,
+      options_.directory, start_within, [this] { start_clients(); },
+      [this] { let_clients_finish(); }, [this](NodeId node) { return is_damaged(node); },
+      [this](std::size_t period) { return has_evidence(period); }});
+  for (const NodeId node : nodes_) process(node).allow_halt(true);
+  if (is_first) follow_script();
+}
+
+void ProcessCluster::follow_script() {
+  for (const NodeId node : nodes_) report_exit(node);
+  look_at_hosts();
+  script_run_->step();
+  at(now() + kFollowScriptEvery, [this] { follow_script(); });
+}
+
+void ProcessCluster::report_exit(NodeId node) {
+  if (const auto exit = process(node).take_exit())
+    script_run_->note_exit(node, exit->end, exit->was_asked, exit->output);
+}
+
 std::optional<std::string> ProcessCluster::mistake_at_start() {
+  if (script_run_) return script_run_->mistake();
   const std::optional<Death> death = unexpected_death();
-  if (!death) return script_ != nullptr ? script_->mistake() : std::nullopt;
+  if (!death) return std::nullopt;
   if (!is_foreign()) return death->sentence;
   const std::string& log = process(death->node).log();
   const std::string how = death->sentence.substr(0, death->sentence.find(": "));
@@ -236,19 +269,6 @@ std::optional<std::string> ProcessCluster::mistake_at_start() {
           ? "; a server must stay in the foreground, and not go to the background"
           : "";
   return death->sentence + advice + "; its log is " + log + last_output(log);
-}
-
-Error ProcessCluster::explain_slow_start(const std::vector<NodeId>& nodes, Duration limit) {
-  const std::string ready = is_foreign() ? "were ready" : "printed \"ready: \"";
-  std::string text = "not all processes " + ready + " within " +
-                     std::to_string(limit.ns / 1'000'000'000) + " s; their logs are in " +
-                     options_.directory;
-  if (script_ == nullptr) return {Errc::kIo, text};
-  text += "; if they need longer, set START_WITHIN in the script; " + script_->explain_wait();
-  const auto late =
-      std::ranges::find_if(nodes, [&](NodeId one) { return !script_->is_ready(one); });
-  if (late != nodes.end()) text += "\n  its log ends with:" + last_output(process(*late).log());
-  return {Errc::kInvalid, text};
 }
 
 // What a foreign server prints is not known, so it is asked.
@@ -315,13 +335,19 @@ std::optional<NodeId> ProcessCluster::leader_from(NodeId node) const {
 }
 
 bool ProcessCluster::is_ready_for(const Fault& fault) {
-  const TrueTime since = calm_since(periods_);
-  if (since > now() || is_curing() || !Cluster::is_ready_for(fault)) return false;
-  if (script_ == nullptr) return has_recovered();
-  if (family_of(fault.kind) == scenarios::FaultFamily::kOperator &&
-      !may_make_mistake(fault, nodes_.front()))
-    return false;
-  return serves_again(*script_, lost_nodes(), recorder_.history(), since, now());
+  if (!Cluster::is_ready_for(fault)) return false;
+  if (script_run_) return script_run_->may_begin(fault);
+  return calm_since(periods_) <= now() && !is_curing() && has_recovered();
+}
+
+bool ProcessCluster::is_curing() const { return script_run_ && script_run_->is_curing(); }
+
+std::optional<std::string> ProcessCluster::doubt() const {
+  return script_run_ ? script_run_->doubt() : std::nullopt;
+}
+
+std::vector<scenarios::FaultPeriod> ProcessCluster::evident_periods() const {
+  return script_run_ ? script_run_->evident_periods() : periods_;
 }
 
 std::set<NodeId> ProcessCluster::lost_nodes() const {
@@ -424,6 +450,9 @@ StoreProcess& ProcessCluster::process(NodeId node) { return *processes_.at(node)
 
 std::optional<ProcessCluster::Death> ProcessCluster::unexpected_death() {
   for (const auto& [node, process] : processes_) {
+    const auto failure = script_run_ ? script_run_->failure() : std::nullopt;
+    if (failure && failure->node == scenarios::name_of(node))
+      return Death{failure->sentence, true, node};
     if (const auto& died = process->died_by_itself()) {
       return Death{*died, process->died_by_signal(), node};
     }
@@ -464,8 +493,8 @@ void ProcessCluster::wipe(NodeId node) {
 void ProcessCluster::start(NodeId node) {
   if (group_ != nullptr && !group_->is_in_service(node)) return;
   if (script_ != nullptr && !is_up(node)) {
-    script_->note_start(node);
-    script_clients_.all_dead_since.reset();
+    report_exit(node);
+    script_run_->note_restart(node);
     process(node).set_variables(script_->variables_of(node));
   }
   const Status started = process(node).start();
@@ -500,6 +529,15 @@ void ProcessCluster::restart_client(std::uint32_t client) {
 
 void ProcessCluster::pause_client(std::uint32_t client, bool begins) {
   script_clients_.pause(client, begins, recorder_.stages());
+}
+
+void ProcessCluster::set_own_fault(const Fault& fault, NodeId node, bool begins) {
+  if (begins && fault.only.empty()) note_place("fault_" + name_of_own(script_->file(), fault));
+  script_run_->set_own_fault(fault, node, begins);
+}
+
+bool ProcessCluster::has_own_fault_struck(const Fault& fault) const {
+  return script_run_ && script_run_->has_own_fault_struck(fault);
 }
 
 void ProcessCluster::fault_started(const Fault& fault) {

@@ -29,6 +29,8 @@ namespace plumbline::harness {
 using scenarios::Fault;
 using scenarios::FaultKind;
 
+class ScriptRun;
+
 struct ProcessClusterOptions {
   const scenarios::System* system = nullptr;  // outlives the cluster
   std::string program;    // of the nodes; empty: this program, as run_node() (node_process.h)
@@ -52,6 +54,7 @@ struct ProcessClusterOptions {
   std::uint32_t first_upgrade = UINT32_MAX;
   Declarations declared = {};              // by the script, if the nodes are those of one
   std::function<bool()> interrupted = {};  // ends the wait for the start of the nodes
+  std::string script_folder = {};          // hosts share it, also if it lies in /tmp
 };
 
 // False if no cluster of the system's processes can make this kind. For the leader and the members,
@@ -82,15 +85,17 @@ class ProcessCluster : public scenarios::Cluster {
   virtual Status start_nodes(Duration limit);
   // After the run. Errors: kIo if a fault could not be made, so that a verdict would be wrong.
   virtual Status finish() { return {}; }
+  // Whether a fault has changed or cut a file of the node.
+  virtual bool is_damaged(NodeId /*node*/) const { return false; }
   // Whether the node has halted over damage that no start repairs.
   virtual bool is_lost(NodeId /*node*/) const { return false; }
   std::set<NodeId> lost_nodes() const;
   // Whether the undoing of a fault is still under way.
-  virtual bool is_curing() const { return false; }
+  virtual bool is_curing() const;
   // After the run: why a fault that has struck has tested nothing.
-  virtual std::optional<std::string> doubt() const { return std::nullopt; }
+  virtual std::optional<std::string> doubt() const;
   // fault_periods(), of which those have struck that are known to have reached a script's server.
-  virtual std::vector<scenarios::FaultPeriod> evident_periods() const { return periods_; }
+  virtual std::vector<scenarios::FaultPeriod> evident_periods() const;
   virtual void note_log_line(NodeId /*node*/, const std::string& /*line*/) {}
   // For each host, the command of the shell that enters it.
   virtual std::string describe_hosts() const { return {}; }
@@ -102,6 +107,7 @@ class ProcessCluster : public scenarios::Cluster {
   void stop_clients();
   // Null unless the nodes are those of a script, and are started.
   ScriptObserver* script() const { return script_; }
+  ScriptRun* script_run() const { return script_run_.get(); }
   Duration slowest_start_of_client() const { return script_clients_.slowest_start; }
   // "leader", "ready", "not ready", "up", "paused", "removed" or "down".
   std::string role_of(NodeId node) const;
@@ -165,6 +171,8 @@ class ProcessCluster : public scenarios::Cluster {
   scenarios::Group* group() override { return group_; }
   void restart_client(std::uint32_t client) override;
   void pause_client(std::uint32_t client, bool begins) override;
+  void set_own_fault(const Fault& fault, NodeId node, bool begins) override;
+  bool has_own_fault_struck(const Fault& fault) const override;
   void fault_started(const Fault& fault) override;
   void fault_ended(const Fault& fault, bool struck) override;
 
@@ -177,6 +185,9 @@ class ProcessCluster : public scenarios::Cluster {
   virtual Status open_links();
   virtual std::string data_of(NodeId node) const { return directory_of(scenarios::name_of(node)); }
   virtual void place_command(NodeId /*host*/, ChildOptions& /*command*/) {}
+  // For the run of a script: ScriptWorld::has_evidence, and what comes before each step.
+  virtual bool has_evidence(std::size_t period) const { return periods_[period].struck; }
+  virtual void look_at_hosts() {}
   ScriptClients& script_clients() { return script_clients_; }
   // Does `work`, which blocks and touches nothing that a client or an observer does.
   Status while_clients_run(const std::function<Status()>& work);
@@ -202,10 +213,12 @@ class ProcessCluster : public scenarios::Cluster {
   bool is_launched() const { return !options_.launch.empty(); }
   bool is_foreign() const { return is_launched() || options_.is_foreign; }
   bool all_are_ready(const std::vector<NodeId>& nodes);
-  Error explain_slow_start(const std::vector<NodeId>& nodes, Duration limit);
   // Null when the system has none.
   const scenarios::Observer* observer() const;
   Status observe();
+  void begin_script_run(Duration start_within);
+  void follow_script();
+  void report_exit(NodeId node);
   void start_client(scenarios::ClientSlot& slot);
   std::string directory_of(const std::string& name) const {
     return options_.directory + "/" + name;
@@ -233,6 +246,7 @@ class ProcessCluster : public scenarios::Cluster {
   bool faults_over_ = false;
   bool keeps_clients_running_ = false;
   std::vector<scenarios::FaultPeriod> periods_;
+  std::unique_ptr<ScriptRun> script_run_;
 };
 
 }  // namespace plumbline::harness

@@ -5,10 +5,8 @@
 #include <span>
 
 #include "real/harness/hosts/host_cluster.h"
-#include "real/harness/server/client_protocol.h"
-#include "real/harness/server/own_check.h"
 #include "real/harness/server/script_phases.h"
-#include "real/harness/server/script_verdict.h"
+#include "real/harness/server/script_run.h"
 #include "scenarios/run/first_writes.h"
 
 namespace plumbline::harness {
@@ -67,23 +65,11 @@ Status RealRun::run(UniqueFunction<bool()> interrupted,
     return started;
   tick_ = std::move(tick);
   nemesis_ = std::make_unique<scenarios::Nemesis>(*cluster_, scenario_.faults);
-  if (cluster_->script() != nullptr) {
-    cluster_->keep_clients_running();
-    logs_.set_reader([this](const auto& log, const auto& line) { read_log_line(log, line); });
-    begin_rehearsal(options_.declared, cluster_->recorder().stages());
-  }
-  cluster_->start_clients();
-  write_roles();
-  if (const Status rehearsed = rehearse(); !rehearsed) return rehearsed;
-  nemesis_->arm();
-  faults_began_ = cluster_->now();
-  follow_faults();
+  script_ = cluster_->script_run();
+  begin();
   watch();
-  const auto is_over = [&] {
-    interrupted_ = options_.interrupted();
-    return interrupted_ || death_ || mistake() || finished() || cluster_->now() >= deadline_;
-  };
-  while (!is_over()) cluster_->run_until(is_over, seconds(1));
+  while (!is_over()) cluster_->run_until([this] { return is_over(); }, seconds(1));
+  if (script_ != nullptr) script_->stop();
   finished_in_time_ = finished();
   ended_ = cluster_->now();
   nodes_at_end_ = cluster_->describe_nodes();
@@ -91,23 +77,48 @@ Status RealRun::run(UniqueFunction<bool()> interrupted,
   const Status done = cluster_->finish();
   logs_.note_end();
   logs_.follow(ended_);
-  if (const auto sentence = mistake()) return Error{Errc::kInvalid, *sentence};
-  return done ? run_own_check() : done;
+  if (script_ == nullptr) return done;
+  if (const auto sentence = script_->mistake()) return Error{Errc::kInvalid, *sentence};
+  if (done) run_own_check();
+  return done;
 }
 
-// Faults that wait for the server take their time, and a kind that has not reached it comes again.
+void RealRun::begin() {
+  if (script_ != nullptr) {
+    cluster_->keep_clients_running();
+    logs_.set_reader([this](const auto& log, const auto& line) { read_log_line(log, line); });
+    return script_->lead(*nemesis_);
+  }
+  cluster_->start_clients();
+  nemesis_->arm();
+  faults_began_ = cluster_->now();
+  follow_faults();
+}
+
+bool RealRun::is_over() {
+  interrupted_ = options_.interrupted();
+  if (script_ != nullptr) return interrupted_ || script_->must_stop() || script_->has_finished();
+  return interrupted_ || death_ || finished() || cluster_->now() >= deadline_;
+}
+
+std::pair<TrueTime, TrueTime> RealRun::time_of_faults() const {
+  if (script_ == nullptr) return {faults_began_, healed_at_.value_or(ended_)};
+  return {script_->began(ScriptRun::Phase::kFaults).value_or(ended_),
+          script_->began(ScriptRun::Phase::kRecovery).value_or(ended_)};
+}
+
+// Faults that wait for the nodes take their time, and a kind that has not struck comes again.
 void RealRun::follow_faults() {
   const TrueTime end = faults_began_ + time_for_faults() + nemesis_->postponed();
   if (cluster_->now() < end) return cluster_->at(end, [this] { follow_faults(); });
   if (!is_paced(scenario_)) return end_of_faults();
-  // The evidence of the last fault needs one more turn.
-  cluster_->at(cluster_->now() + kWatchEvery, [this, was_done = nemesis_->is_done()] {
-    if (!was_done) return follow_faults();
-    const std::optional<Fault> again = further_try(scenario_, cluster_->evident_periods());
+  if (nemesis_->is_done()) {
+    const std::vector<scenarios::FaultPeriod>& periods = cluster_->fault_periods();
+    const std::optional<Fault> again = further_try(scenario_, periods, periods);
     if (!again) return end_of_faults();
     nemesis_->add_now(*again);
-    follow_faults();
-  });
+  }
+  cluster_->at(cluster_->now() + kWatchEvery, [this] { follow_faults(); });
 }
 
 // The logs of a node are n1 and n1.NAME.
@@ -119,53 +130,21 @@ void RealRun::read_log_line(const std::string& log, const std::string& line) {
   }
 }
 
-// A history without its final operations could make the check see a loss.
-Status RealRun::run_own_check() {
-  ScriptObserver* const script = cluster_->script();
-  const scenarios::WorkloadSpec& workload = scenario_.workloads.front();
-  if (script == nullptr || !script->file().checks(workload.kind) || !finished_in_time_) return {};
-  const checker::History& history = cluster_->recorder().history();
-  const Result<std::string> call = prepare_own_check(history, options_.directory);
-  if (!call) return call.error();
-  // It must outlive the command, since its destructor waits for that.
-  const std::shared_ptr<Commands> commands = real_commands();
-  const std::unique_ptr<Command> check =
-      commands->start({}, script->check_command(workload, options_.seed, *call, options_.directory),
-                      Commands::Lines::kLogged);
-  while (!check->ended() && !interrupted_)
-    interrupted_ = loop_.run_until(options_.interrupted, kWatchEvery);
-  if (!interrupted_) own_reports_ = read_own_check(history, options_.directory, *check->ended());
-  return {};
-}
-
-std::optional<std::string> RealRun::mistake() const {
-  const ScriptObserver* const script = cluster_->script();
-  if (script != nullptr && script->mistake()) return script->mistake();
-  return mistake_of_client(cluster_->recorder());
-}
-
-Status RealRun::rehearse() {
-  scenarios::Recorder& recorder = cluster_->recorder();
-  scenarios::Stages& stages = recorder.stages();
-  const auto is_over = [&] {
-    return !stages.is_rehearsal || options_.interrupted() ||
-           stages.rehearsed.size() == cluster_->clients().size();
-  };
-  while (!is_over()) {
-    cluster_->run_until(is_over, kWatchEvery);
-    for (const auto& sentence : {cluster_->mistake_at_start(), mistake(),
-                                 explain_failed_rehearsal(stages, recorder.history(),
-                                                          options_.directory, *real_commands())}) {
-      if (sentence) return Error{Errc::kInvalid, *sentence};
-    }
-  }
-  stages.is_rehearsal = false;
-  if (cluster_->script() != nullptr) cluster_->script()->count_failovers_anew();
-  return {};
+void RealRun::run_own_check() {
+  own_reports_ = script_->run_own_check(
+      options_.directory, [this](const ChildOptions& command) -> Result<ProcessEnd> {
+        // It must outlive the command, since its destructor waits for that.
+        const std::shared_ptr<Commands> commands = real_commands();
+        const auto check = commands->start({}, command, Commands::Lines::kLogged);
+        while (!check->ended() && !interrupted_)
+          interrupted_ = loop_.run_until(options_.interrupted, kWatchEvery);
+        if (interrupted_) return Error{Errc::kIo, "check() was interrupted"};
+        return *check->ended();
+      });
 }
 
 const char* RealRun::phase() const {
-  if (cluster_->recorder().stages().is_rehearsal) return "preflight";
+  if (script_ != nullptr && script_->phase() < ScriptRun::Phase::kFaults) return "preflight";
   return in_peace_ ? "final phase" : "faults";
 }
 
@@ -182,16 +161,16 @@ void RealRun::write_roles() {
 }
 
 void RealRun::watch() {
-  death_ = cluster_->unexpected_death();
+  if (script_ != nullptr) {
+    in_peace_ = script_->phase() > ScriptRun::Phase::kFaults;
+  } else {
+    death_ = cluster_->unexpected_death();
+    if (healed_at_) follow_ending();
+    if (!in_peace_ && !idle_since_ && are_idle(cluster_->clients(), cluster_->recorder()))
+      idle_since_ = cluster_->now();
+  }
   logs_.follow(cluster_->now());
   write_roles();
-  if (healed_at_) follow_ending();
-  const auto is_spent = [](const scenarios::ClientSlot& slot) {
-    return std::cmp_greater_equal(slot.next_operation, slot.spec.operations.high);
-  };
-  if (!in_peace_ && !idle_since_ && std::ranges::all_of(cluster_->clients(), is_spent) &&
-      cluster_->recorder().open().empty())
-    idle_since_ = cluster_->now();
   if (const std::optional<NodeId> leader = cluster_->leader()) {
     leader_changes_ += leader_ && leader_ != leader ? 1 : 0;
     leader_ = leader;
@@ -217,9 +196,8 @@ void RealRun::end_of_faults() {
     scenarios::Recorder& recorder = cluster_->recorder();
     first_in_peace_ = recorder.history().operations.size();
     // A workload of a user's system may have a limited number of operations.
-    const bool goes_on = options_.system->program && cluster_->script() == nullptr;
     for (const checker::Operation& operation : recorder.history().operations) {
-      if (goes_on && scenarios::has_written(operation))
+      if (options_.system->program && scenarios::has_written(operation))
         recorder.stages().must_write.insert(operation.process);
     }
     follow_ending();
@@ -227,18 +205,19 @@ void RealRun::end_of_faults() {
   cluster_->let_clients_finish();
   in_peace_ = true;
   write_roles();
-  // The ending starts a client for each node, which is no slowness of the server.
-  deadline_ = cluster_->now() + (milliseconds(scenario_.duration_ms) - time_for_faults()) +
-              cluster_->slowest_start_of_client() * (2 * scenario_.cluster.nodes.low);
+  deadline_ = cluster_->now() + (milliseconds(scenario_.duration_ms) - time_for_faults());
 }
 
 void RealRun::follow_ending() {
   scenarios::Stages& stages = cluster_->recorder().stages();
-  const ScriptObserver* const script = cluster_->script();
   stages.absent = nemesis_->outside();
   stages.absent->merge(cluster_->lost_nodes());
-  if (script != nullptr && !cluster_->nodes().empty())
-    await_members(*script, cluster_->is_curing(), stages);
+  // Our stores must repair damage, but a server of --launch may refuse its clients.
+  const bool has_waited = cluster_->now() > *healed_at_ + milliseconds(scenario_.quiet_ms) / 3;
+  const bool gives_up = !options_.launch.empty() && has_waited && !cluster_->has_recovered();
+  for (const NodeId node : cluster_->nodes()) {
+    if (gives_up && cluster_->is_damaged(node)) stages.absent->insert(node);
+  }
   const auto in_peace =
       std::span(cluster_->recorder().history().operations).subspan(first_in_peace_);
   if (!stages.must_write.empty() && std::ranges::any_of(in_peace, scenarios::has_written))
@@ -246,10 +225,9 @@ void RealRun::follow_ending() {
 }
 
 bool RealRun::finished() const {
-  if (!in_peace_ || !cluster_->all_clients_done()) return false;
+  if (script_ != nullptr || !in_peace_ || !cluster_->all_clients_done()) return false;
   if (scenario_.mode == Mode::kSafety) return true;
   const scenarios::Stages& stages = cluster_->recorder().stages();
-  if (cluster_->script() != nullptr) return !stages.awaits_nodes;
   const std::set<NodeId>& outside = *stages.absent;
   if (outside.empty()) return cluster_->has_recovered();
   // An observer would wait for the nodes on which a fault stays.

@@ -27,7 +27,7 @@ struct RealProgress {
 // finish and all nodes come to the same state. A node that ends by itself is a failure in either
 // mode: only a full, damaged or wrong disk is a reason to.
 //
-// The clients of a script rehearse before the first fault, and end as generated_client.h says.
+// With the server of a script, server/script_run.h has the phases and the verdict.
 class RealRun {
  public:
   // REQUIRES: check_scenario() found nothing wrong; the scenario is drawn.
@@ -43,34 +43,29 @@ class RealRun {
   std::optional<std::uint64_t> leader_changes() const {
     return leader_ ? std::optional(leader_changes_) : std::nullopt;
   }
-  // What a reader of the verdict should know besides. REQUIRES: run() succeeded.
-  std::vector<std::string> remarks() const;
+  // The cautions of judge().
+  std::vector<std::string> remarks() const { return judge().cautions; }
   // From the end of the rehearsal to the end of the faults. REQUIRES of both: run() succeeded.
-  std::pair<TrueTime, TrueTime> time_of_faults() const {
-    return {faults_began_, healed_at_.value_or(ended_)};
-  }
+  std::pair<TrueTime, TrueTime> time_of_faults() const;
   std::string describe_hosts() const { return cluster_->describe_hosts(); }
 
  private:
   Duration time_for_faults() const;
   void add_upgrades();
-  Status rehearse();
+  void begin();
+  bool is_over();
   void follow_faults();
   void read_log_line(const std::string& log, const std::string& line);
-  Status run_own_check();
+  void run_own_check();
   const char* phase() const;
   void write_role(const std::string& name, const std::string& role);
-  std::optional<std::string> mistake() const;
   void watch();
   void write_roles();
   void follow_ending();
   void end_of_faults();
   bool finished() const;
-  std::optional<std::string> stuck() const;
-  std::optional<std::string> untested(const scenarios::RunResult& result) const;
-  std::optional<std::string> idle_clients() const;
-  void tally(scenarios::RunResult& result) const;
-  void decide(scenarios::RunResult& result) const;
+  std::optional<scenarios::Violation> stuck() const;
+  void judge_store(const checker::CheckOptions& options, scenarios::RunResult& result) const;
 
   scenarios::Scenario scenario_;
   ProcessClusterOptions options_;
@@ -78,6 +73,7 @@ class RealRun {
   real::EventLoop loop_;
   std::unique_ptr<ProcessCluster> cluster_;
   std::unique_ptr<scenarios::Nemesis> nemesis_;
+  ScriptRun* script_ = nullptr;  // null unless the nodes are those of a script
   UniqueFunction<void(const RealProgress&)> tick_;
   bool in_peace_ = false;
   std::optional<TrueTime> healed_at_;

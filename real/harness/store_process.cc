@@ -103,6 +103,12 @@ const std::optional<std::string>& StoreProcess::died_by_itself() {
   return died_;
 }
 
+std::optional<StoreProcess::Exit> StoreProcess::take_exit() {
+  notice_end();
+  if (exit_) exit_->output = text_from(options_.log, log_begins_at_);
+  return std::exchange(exit_, std::nullopt);
+}
+
 void StoreProcess::notice_end() {
   if (!child_ || ending_ == Ending::kKilled) return;
   const std::optional<ProcessEnd> end = child_->ended();
@@ -112,6 +118,7 @@ void StoreProcess::notice_end() {
   const bool is_excused = may_halt_ && (!end->by_signal || is_foreign);
   has_halted_ = is_excused && !asked;
   has_ended_in_order_ = asked;
+  exit_ = {*end, asked, ""};
   if (is_excused) return;
   if (!asked) return note_death("by itself", *end);
   // On SIGTERM, etcd dies of the signal, a JVM exits with 143, and NATS with 1.

@@ -62,6 +62,13 @@ class StoreProcess {
   bool has_halted() { return !is_up() && has_halted_; }
   // Whether it has ended after terminate(), and this was not asked since.
   bool take_orderly_end() { return !is_up() && std::exchange(has_ended_in_order_, false); }
+  struct Exit {
+    ProcessEnd end;
+    bool was_asked = false;  // by terminate()
+    std::string output;
+  };
+  // How its last process has ended, unless that was killed, or this was asked since.
+  std::optional<Exit> take_exit();
   bool died_by_signal() const { return died_by_signal_; }
   pid_t process() const { return child_ ? child_->id() : 0; }
 
@@ -80,6 +87,7 @@ class StoreProcess {
   Ending ending_ = Ending::kNotExpected;
   std::uint64_t log_begins_at_ = 0;  // of the process that runs now
   std::optional<std::string> died_;
+  std::optional<Exit> exit_;
   bool died_by_signal_ = false;
   bool may_halt_ = false;
   bool has_halted_ = false;

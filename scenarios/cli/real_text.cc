@@ -125,6 +125,7 @@ std::string checked_text(const RunResult& result) {
       (semantics.empty() || semantics.ends_with("register"))) {
     return fmt::format("all {} operations are linearizable", checked.operations);
   }
+  if (checks.empty()) return fmt::format("no violation among {} operations", checked.operations);
   return fmt::format("{} operations were checked for {}", checked.operations,
                      fmt::join(checks, ", "));
 }

@@ -1,6 +1,5 @@
 #include "scenarios/servers/server_cluster.h"
 
-#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <utility>
@@ -19,8 +18,6 @@ constexpr trace::Kind kServerEnded{"server.ended", "the server of {a:name} ends 
 constexpr NodeId kStoreObserverNode{999};
 // That observer asks each node twenty times a second, which would cost more than the clients do.
 constexpr std::int64_t kStoreObserverDriftPpm = -800'000;
-constexpr Duration kRestartAfter = seconds(1);
-constexpr const char* kLogFolder = "nodes";
 
 }  // namespace
 
@@ -35,6 +32,7 @@ ServerCluster::ServerCluster(const scenarios::System& system, const scenarios::S
 
 // The nodes use members of this class, which end before the simulation does.
 ServerCluster::~ServerCluster() {
+  run_.reset();
   simulation().set_after_event({});
   if (sim::TraceDetails* details = simulation().trace().details())
     details->mishaps.set_find_fault({});
@@ -42,7 +40,7 @@ ServerCluster::~ServerCluster() {
 }
 
 void ServerCluster::fail(programs::Failure failure) {
-  if (failure_) return;
+  if (this->failure()) return;
   failure_ = std::move(failure);
   simulation().abort_run(failure_->property);
 }
@@ -52,6 +50,7 @@ Status ServerCluster::open_hosts() {
   options.on_stop = [this](NodeId host, const std::string& kind, const std::string& text) {
     fail(programs::failure_of(simulation().name(host), {kind, text}, ""));
   };
+  options.on_write = [this](NodeId host, const std::string& path) { note_write(host, path); };
   const auto hosts = hosts::Hosts::open(simulation(), std::move(options));
   if (!hosts) return hosts.error();
   commands_ = std::make_shared<HostCommands>(
@@ -99,6 +98,7 @@ void ServerCluster::start_everything() {
   if (const Status opened = open_hosts(); !opened)
     return fail(programs::failure_of("the server", {"cannot-start", opened.error().detail}, ""));
   start_observers();
+  begin_run();
   insert_prepared_disks();
   for (const NodeId node : nodes()) SimCluster::start(node);
   watch();
@@ -109,10 +109,8 @@ std::unique_ptr<Node> ServerCluster::make_node(World& world) {
   std::unique_ptr<Node> host = commands_->boot(world);
   NodeState& state = nodes_state_.at(node);
   state.started = now();
-  state.halt.reset();
+  state.has_ended = false;
   state.on_orderly_end = {};
-  state.had_disk_errors = has_disk_errors(node);
-  state.restarts_at.reset();
   harness::ChildOptions command =
       server_->command(node, std::string(harness::kSetUp) + harness::kStart);
   command.environment = script_->variables_of(node);
@@ -144,13 +142,9 @@ bool ServerCluster::can(FaultKind kind) const {
 }
 
 void ServerCluster::start(NodeId node) {
-  // The cure of an own fault comes first, and supervise() then starts the node.
-  if (is_up(node) || !may_start(node) ||
-      (has_halted(node) && nodes_state_.at(node).has_own_fault()))
-    return;
+  if (!run_->may_start(node)) return;
   kill(node);
-  script_->note_start(node);
-  script_clients_.all_dead_since.reset();
+  run_->note_restart(node);
   SimCluster::start(node);
 }
 
@@ -165,78 +159,19 @@ void ServerCluster::wind_down(NodeId node, UniqueFunction<void()> done) {
 
 void ServerCluster::server_ended(NodeId node) {
   NodeState& state = nodes_state_.at(node);
-  const std::string name = scenarios::name_of(node);
-  const std::string how = state.server->ended()->text();
-  simulation().tell(kServerEnded, simulation().trace().name(name), simulation().trace().name(how));
-  if (state.on_orderly_end) return std::exchange(state.on_orderly_end, {})();
+  const harness::ProcessEnd end = *state.server->ended();
+  simulation().tell(kServerEnded, simulation().trace().name(scenarios::name_of(node)),
+                    simulation().trace().name(end.text()));
   const auto log = commands_->logs().find(server_->command(node, "").output);
-  std::string last;
-  if (log != commands_->logs().end()) programs::append_log(last, log->second);
-  programs::Failure failure = programs::failure_of(name, {"exit", how}, last);
-  state.halt = failure.sentence;
-  const bool has_cause = state.had_disk_errors || state.had_mistake || disk_was_damaged(node) ||
-                         state.has_own_fault() || script_->is_moving(node) ||
-                         (file().restarts_on_exit() && phase_ != Phase::kStart);
-  if (has_cause) return;
-  if (state.server->ended()->code == 0)
-    failure.sentence += "; a server must stay in the foreground";
-  fail(std::move(failure));
-}
-
-// What an operator or a service manager does for a node.
-void ServerCluster::supervise(NodeId node) {
-  NodeState& state = nodes_state_.at(node);
-  for (auto& [id, fault] : state.own_faults) fault.follow(now());
-  if (!simulation().is_up(node)) return state.restarts_at.reset();
-  state.logs.follow(commands_->hosts().root_of(node), node, file().declared().logs,
-                    [&](const std::string& name, const std::string& bytes) {
-                      commands_->add_output(node, kLogFolder + ("/" + name) + ".log", bytes);
-                    });
-  if (state.restarts_at && *state.restarts_at <= now() && SimCluster::is_up(node)) {
-    kill(node);
-    return start(node);
-  }
-  const bool is_in_vain = has_disk_errors(node) || has_open_mistake(node) ||
-                          (disk_was_damaged(node) && !state.had_disk_errors);
-  if (has_halted(node) && !is_in_vain && now() > state.started + kRestartAfter) start(node);
-}
-
-bool ServerCluster::NodeState::has_own_fault() const {
-  return !std::ranges::all_of(own_faults, [](const auto& one) { return one.second.is_over(); });
-}
-
-bool ServerCluster::is_curing() const {
-  return std::ranges::any_of(nodes_state_, [](const auto& one) {
-    return one.second.has_own_fault() || one.second.restarts_at;
-  });
-}
-
-std::set<NodeId> ServerCluster::lost_nodes() const {
-  std::set<NodeId> lost;
-  for (const NodeId node : nodes()) {
-    if (has_halted(node) && disk_was_damaged(node)) lost.insert(node);
-  }
-  return lost;
+  const bool was_asked = static_cast<bool>(state.on_orderly_end);
+  run_->note_exit(node, end, was_asked, log == commands_->logs().end() ? "" : log->second);
+  if (run_->failure()) simulation().abort_run(run_->failure()->property);
+  if (was_asked) return std::exchange(state.on_orderly_end, {})();
+  state.has_ended = true;
 }
 
 void ServerCluster::pause_client(std::uint32_t client, bool begins) {
-  script_clients_.pause(client, begins, stages_);
-}
-
-void ServerCluster::set_own_fault(const Fault& fault, NodeId node, bool begins) {
-  auto& own_faults = nodes_state_.at(node).own_faults;
-  if (!begins) return own_faults.at(fault.id).end();
-  const std::string log = kLogFolder + ("/" + scenarios::name_of(node)) + "-faults.log";
-  own_faults.insert_or_assign(
-      fault.id, begin_own_fault(file(), server_->addresses, name_of_own(file(), fault), node, log,
-                                commands_));
-}
-
-bool ServerCluster::has_own_fault_struck(const Fault& fault) const {
-  return std::ranges::any_of(nodes_state_, [&](const auto& one) {
-    const auto own = one.second.own_faults.find(fault.id);
-    return own != one.second.own_faults.end() && own->second.has_struck();
-  });
+  script_clients_.pause(client, begins, recorder().stages());
 }
 
 }  // namespace plumbline::servers

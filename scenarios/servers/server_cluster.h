@@ -10,11 +10,7 @@
 
 #include "real/asio/loop.h"
 #include "real/harness/hosts/extra_logs.h"
-#include "real/harness/hosts/own_fault.h"
-#include "real/harness/server/client_process.h"
-#include "real/harness/server/script_observer.h"
-#include "scenarios/nemesis/nemesis.h"
-#include "scenarios/programs/failure.h"
+#include "real/harness/server/script_run.h"
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/servers/host_commands.h"
 #include "scenarios/servers/prepared_server.h"
@@ -26,8 +22,8 @@ using scenarios::FaultKind;
 
 // Unchanged servers on simulated hosts. A host stays up when its server ends by itself.
 //
-// The clients start when all servers are ready, and the faults after the rehearsal. The times of
-// the scenario count from then, as on real processes.
+// This class supplies the processes and the evidence of faults. harness::ScriptRun has the phases,
+// the restarts and the verdict, as on real processes.
 class ServerCluster final : public scenarios::SimCluster {
  public:
   ServerCluster(const scenarios::System& system, const scenarios::Scenario& scenario,
@@ -44,20 +40,25 @@ class ServerCluster final : public scenarios::SimCluster {
   bool can(FaultKind kind) const override;
   bool is_up(NodeId node) const override { return SimCluster::is_up(node) && !has_halted(node); }
   bool has_halted(NodeId node) const override {
-    return simulation().is_up(node) && nodes_state_.at(node).halt.has_value();
+    return simulation().is_up(node) && nodes_state_.at(node).has_ended;
   }
   void start(NodeId node) override;
   void wipe(NodeId node) override;
   scenarios::Group* group() override { return script_; }
   void pause_client(std::uint32_t client, bool begins) override;
-  void set_own_fault(const Fault& fault, NodeId node, bool begins) override;
-  bool has_own_fault_struck(const Fault& fault) const override;
+  void set_own_fault(const Fault& fault, NodeId node, bool begins) override {
+    run_->set_own_fault(fault, node, begins);
+  }
+  bool has_own_fault_struck(const Fault& fault) const override {
+    return run_->has_own_fault_struck(fault);
+  }
 
   // -- server_disks.cc
   void set_disk_fault(NodeId node, const scenarios::DiskFault& fault) override;
   bool rot(NodeId node, scenarios::Structure where, const Key& which) override;
   bool truncate_file(NodeId node, std::int64_t bytes, const Key& which) override;
   std::uint64_t damages(NodeId node) const override;
+  void end_mistake(NodeId node, bool undo) override;
 
   // -- server_phases.cc
   bool take_over_phases(scenarios::Nemesis& nemesis,
@@ -65,45 +66,48 @@ class ServerCluster final : public scenarios::SimCluster {
   std::optional<NodeId> leader() const override { return leader_from({}); }
   std::optional<NodeId> leader_from(NodeId node) const override;
   bool is_ready_for(const Fault& fault) override {
-    return Cluster::is_ready_for(fault) && is_calm();
+    return Cluster::is_ready_for(fault) && run_->may_begin(fault);
   }
   bool has_failed_over(const Fault& fault) const override;
   void fault_started(const Fault& fault) override;
-  bool has_recovered(const std::set<NodeId>& outside) const override;
+  bool has_recovered(const std::set<NodeId>& /*outside*/) const override {
+    return run_ && run_->has_recovered();
+  }
+  void at_end() override;
 
   // -- server_verdict.cc
   void after_event(NodeId node) override;
   void message_sent(NodeId from, std::string_view kind, BytesView payload) override;
   std::string describe(NodeId node) const override;
   std::string status_of(NodeId node) const override { return describe(node); }
-  std::vector<scenarios::Stall> stalls(const std::set<NodeId>& outside) const override;
+  std::vector<scenarios::Stall> stalls(const std::set<NodeId>& /*outside*/) const override {
+    return run_ ? run_->stalls() : std::vector<scenarios::Stall>();
+  }
   checker::CheckResult check_history(const checker::CheckOptions& options) const override;
   void add_to(scenarios::RunResult& result) const override;
   void revise_verdict(scenarios::RunResult& result) const override;
   std::map<std::string, std::string> further_files() const override;
 
  private:
-  enum class Phase { kStart, kRehearsal, kFaults, kRecovery, kEnding };
+  static constexpr const char* kLogFolder = "nodes";
+  using Phase = harness::ScriptRun::Phase;
   struct NodeState {
     std::unique_ptr<harness::Command> server;
     TrueTime started;
-    std::optional<std::string> halt;        // how its server has ended by itself
+    bool has_ended = false;                 // by itself
     UniqueFunction<void()> on_orderly_end;  // if it was asked to end
-    bool had_disk_errors = false;           // since its start
-    bool had_mistake = false;
     std::uint64_t truncations = 0;
-    std::optional<TrueTime> restarts_at;
-    std::map<std::uint32_t, harness::OwnFault> own_faults;
     harness::ExtraLogs logs;
-    sim::DiskState disk_before_faults;
-
-    bool has_own_fault() const;
   };
 
   const harness::ServerFile& file() const { return server_->file; }
   bool has_script_clients() const { return system().name == kScriptSystem; }
-  // Ends the run after this event. Only the first failure counts.
+  // For what only the simulator meets, such as a call without a model. Ends the run after this
+  // event. Only the first failure counts.
   void fail(programs::Failure failure);
+  std::optional<programs::Failure> failure() const {
+    return failure_ || !run_ ? failure_ : run_->failure();
+  }
 
   Status open_hosts();
   void start_observers();
@@ -113,10 +117,6 @@ class ServerCluster final : public scenarios::SimCluster {
   bool may_start(NodeId node) const override { return script_->is_in_service(node); }
   void wind_down(NodeId node, UniqueFunction<void()> done) override;
   void server_ended(NodeId node);
-  void supervise(NodeId node);
-  bool is_curing() const;
-  // The nodes that have halted over damage.
-  std::set<NodeId> lost_nodes() const;
 
   void insert_prepared_disks();
   sim::Area area_of(scenarios::Structure /*where*/) const override { return {"data/"}; }
@@ -124,23 +124,16 @@ class ServerCluster final : public scenarios::SimCluster {
   bool can_afford(FaultKind kind, NodeId node) const override;
   void disk_changed(NodeId node, FaultKind kind, bool undone) override;
   std::optional<std::string> choose_file(NodeId node, const Key& which);
-  bool has_disk_errors(NodeId node) const;
-  bool has_written(NodeId node) const;
+  void note_write(NodeId node, const std::string& path);
 
+  void begin_run();
   void watch();
-  void enter(Phase phase);
   bool is_awaited(NodeId node) const;
-  bool is_calm() const;
-  void follow_start();
-  void follow_rehearsal();
-  void follow_faults();
-  void follow_ending();
 
-  std::vector<checker::Report> run_own_check() const;
-  void weigh_evidence(scenarios::RunResult& result) const;
+  bool has_evidence(const scenarios::FaultPeriod& period) const;
+  void judge_by_script(scenarios::RunResult& result) const;
 
   const std::shared_ptr<const PreparedServer> server_;
-  scenarios::Stages& stages_ = recorder().stages();
   std::shared_ptr<HostCommands> commands_;
   real::EventLoop idle_loop_;  // ScriptClients has to name one
   harness::ScriptClients script_clients_{idle_loop_};
@@ -148,10 +141,9 @@ class ServerCluster final : public scenarios::SimCluster {
   harness::ScriptObserver* script_ = nullptr;
   scenarios::Observer* store_observer_ = nullptr;  // null with the clients of a script
   std::map<NodeId, NodeState> nodes_state_;
-  scenarios::Nemesis* nemesis_ = nullptr;  // null in a preflight
+  scenarios::Nemesis* nemesis_ = nullptr;
   std::function<void()> end_faults_;
-  Phase phase_ = Phase::kStart;
-  TrueTime phase_began_;
+  std::unique_ptr<harness::ScriptRun> run_;  // null until the hosts are open
   bool have_nodes_talked_ = false;
   bool is_interrupted_ = false;
   std::optional<programs::Failure> failure_;

@@ -3,7 +3,6 @@
 #include <fnmatch.h>
 
 #include <algorithm>
-#include <tuple>
 
 #include "scenarios/servers/server_cluster.h"
 
@@ -11,9 +10,6 @@ namespace plumbline::servers {
 namespace {
 
 constexpr trace::Kind kTruncated{"disk.truncated", "{a:name} loses all after its first {b} bytes"};
-
-// Then the node restarts, because its page cache hides the damage.
-constexpr Duration kRunsOnDamageFor = seconds(1);
 
 }  // namespace
 
@@ -28,15 +24,10 @@ void ServerCluster::insert_prepared_disks() {
     simulation().step_wall_clock(node, server_->setup_time);
 }
 
-bool ServerCluster::has_disk_errors(NodeId node) const {
-  const sim::DiskFaults& faults = simulation().disk_faults(node);
-  return faults.full || has_limited_disk(node) ||
-         faults.read_error_ppm + faults.write_error_ppm + faults.sync_error_ppm > 0;
-}
-
 void ServerCluster::set_disk_fault(NodeId node, const scenarios::DiskFault& fault) {
   SimCluster::set_disk_fault(node, fault);
-  nodes_state_.at(node).had_disk_errors |= has_disk_errors(node);
+  run_->note_disk_errors(
+      node, fault.full || fault.read_error_ppm + fault.write_error_ppm + fault.sync_error_ppm > 0);
 }
 
 bool ServerCluster::may_go_missing(const std::string& path) const {
@@ -61,7 +52,7 @@ std::optional<std::string> ServerCluster::choose_file(NodeId node, const Key& wh
 bool ServerCluster::rot(NodeId node, scenarios::Structure /*where*/, const Key& which) {
   const std::optional<std::string> path = choose_file(node, which);
   if (!path || !simulation().rot(node, which, {*path})) return false;
-  nodes_state_.at(node).restarts_at = now() + kRunsOnDamageFor;
+  run_->note_damage(node);
   return true;
 }
 
@@ -90,24 +81,26 @@ bool ServerCluster::can_afford(FaultKind kind, NodeId node) const {
            family_of(period.fault.kind) != scenarios::FaultFamily::kOperator;
   });
   return SimCluster::can_afford(kind, node) && !is_disturbed && script_->has_recovered() &&
+         run_->do_damaged_nodes_serve() &&
          std::ranges::all_of(nodes_state_, [this](const auto& one) {
            return now() > one.second.started + seconds(3) && !disk_was_damaged(one.first);
          });
 }
 
-void ServerCluster::disk_changed(NodeId node, FaultKind /*kind*/, bool undone) {
-  nodes_state_.at(node).had_mistake = !undone;
+void ServerCluster::disk_changed(NodeId node, FaultKind kind, bool undone) {
+  if (!undone) run_->note_mistake(node, kind);
 }
 
-// Since the faults have begun.
-bool ServerCluster::has_written(NodeId node) const {
-  const auto facts = [](const sim::Names::value_type& one) {
-    const auto& [path, name] = one;
-    return std::tuple(path, name.is_directory() ? 0 : name.file->size(),
-                      name.attributes ? name.attributes->modified_ns : 0);
-  };
-  return !std::ranges::equal(nodes_state_.at(node).disk_before_faults.names(),
-                             simulation().disk(node).names(), {}, facts, facts);
+void ServerCluster::end_mistake(NodeId node, bool undo) {
+  SimCluster::end_mistake(node, undo);
+  run_->note_end_of_mistake(node, undo);
+}
+
+void ServerCluster::note_write(NodeId node, const std::string& path) {
+  using enum harness::ScriptRun::Place;
+  if (!run_ || !run_->counts_writes_of(node)) return;
+  const bool is_data = path.starts_with(area_of({}).prefix);
+  run_->note_write(node, path.starts_with('/') ? kElsewhere : is_data ? kData : kDisk, path);
 }
 
 }  // namespace plumbline::servers

@@ -1,12 +1,9 @@
-// The part of ServerCluster that says what a run has found, and what it has tested.
+// The part of ServerCluster that gives the run of its script the evidence of faults, and takes its
+// verdict.
 
 #include <algorithm>
-#include <sstream>
 
 #include "nodes/base/for_terminal.h"
-#include "nodes/base/hex.h"
-#include "real/harness/server/own_check.h"
-#include "real/harness/server/script_verdict.h"
 #include "real/inputs/inputs.h"
 #include "scenarios/explore/temporary_folder.h"
 #include "scenarios/run/run_directory.h"
@@ -38,86 +35,53 @@ std::string ServerCluster::describe(NodeId node) const {
   return leader() == node ? "leader" : script_->role_of(node);
 }
 
-std::vector<scenarios::Stall> ServerCluster::stalls(const std::set<NodeId>& /*outside*/) const {
-  std::vector<scenarios::Stall> found;
-  if (!stages_.absent) return found;
-  for (const auto& [node, state] : nodes_state_) {
-    const std::string name = scenarios::name_of(node);
-    if (stages_.absent->contains(node)) continue;
-    if (state.has_own_fault()) {
-      found.push_back({"no-cure", node, "the cure of an own fault does not succeed on " + name});
-    } else if (has_halted(node)) {
-      found.push_back({"not-ready", node, *state.halt});
-    } else if (!script_->is_ready(node)) {
-      found.push_back({"not-ready", node, name + " is not ready"});
-    }
-  }
-  if (script_->members().changing) found.push_back({"members", {}, script_->explain_wait()});
-  for (const auto& [client, refusal] : stages_.refusals)
-    found.push_back({"unavailable", {}, for_terminal(refusal)});
-  if (!found.empty() || store_observer_ == nullptr || has_recovered({})) return found;
-  std::istringstream lines(store_observer_->describe());
-  for (std::string line; std::getline(lines, line);) found.push_back({"not-recovered", {}, line});
-  return found;
+// A fault of the network needs nodes that talk to each other, and one of a disk a node that writes.
+bool ServerCluster::has_evidence(const scenarios::FaultPeriod& period) const {
+  using enum scenarios::Evidence;
+  const scenarios::Evidence needed = shape_of(period.fault.kind).evidence;
+  if (needed == kDroppedPacket || needed == kDelayedPacket)
+    return period.struck && have_nodes_talked_;
+  return period.struck &&
+         (family_of(period.fault.kind) != scenarios::FaultFamily::kDisk || run_->has_any_written());
 }
 
-// It judges a history that is complete, so it runs on the machine.
-std::vector<checker::Report> ServerCluster::run_own_check() const {
-  const scenarios::WorkloadSpec& workload = scenario().workloads.front();
-  if (!file().checks(workload.kind) || !all_clients_done()) return {};
-  const checker::History& history = recorder().history();
-  const scenarios::TemporaryFolder folder;
-  const Result<std::string> call =
-      folder.path() ? harness::prepare_own_check(history, *folder.path()) : folder.path();
-  const auto check = call ? harness::ChildProcess::start(script_->check_command(
-                                workload, simulation().random().seed(), *call, *folder.path()))
-                          : call.error();
-  if (check) return harness::read_own_check(history, *folder.path(), (*check)->wait());
-  return {{.verdict = checker::Verdict::kUnknown,
-           .property = harness::kOwnCheckProperty,
-           .sentence = check.error().detail}};
+// With the clients of a script, judge_by_script() checks the history.
+checker::CheckResult ServerCluster::check_history(const checker::CheckOptions& options) const {
+  return failure() || has_script_clients() ? checker::CheckResult()
+                                           : SimCluster::check_history(options);
 }
 
-checker::CheckResult ServerCluster::check_history(const checker::CheckOptions& given) const {
-  if (failure_) return {};
-  if (!has_script_clients()) return SimCluster::check_history(given);
+// The script's check judges a history that is complete, so it runs on the machine.
+void ServerCluster::judge_by_script(RunResult& result) const {
   const scenarios::ProgramSpec& program = *scenario().program;
-  checker::CheckOptions options = given;
+  checker::CheckOptions options = system().check;
   if (!program.levels.empty()) options.level = program.levels.front();
   options.params.durable = !program.server->may_lose_writes && !file().declared().may_lose_writes;
-  return harness::check_script_history(scenario(), recorder().history(), options, run_own_check());
-}
-
-// A fault of the network needs nodes that talk to each other, and one of a disk a node that writes.
-void ServerCluster::weigh_evidence(RunResult& result) const {
-  const bool have_written =
-      std::ranges::any_of(nodes(), [this](NodeId node) { return has_written(node); });
-  for (auto& [kind, tally] : result.faults) {
-    using enum scenarios::Evidence;
-    const scenarios::Evidence needed = shape_of(kind).evidence;
-    const bool needs_peers = needed == kDroppedPacket || needed == kDelayedPacket;
-    const bool needs_disk =
-        needed == kWrittenData || family_of(kind) == scenarios::FaultFamily::kDisk;
-    if ((needs_peers && !have_nodes_talked_) || (needs_disk && !have_written)) tally.struck = 0;
-  }
+  const scenarios::TemporaryFolder folder;
+  const auto run = [](const harness::ChildOptions& command) -> Result<harness::ProcessEnd> {
+    const auto child = harness::ChildProcess::start(command);
+    if (!child) return child.error();
+    return (*child)->wait();
+  };
+  result.nodes.clear();
+  run_->judge(options, run_->run_own_check(folder.path(), run), is_interrupted_, result);
+  result.at_event = result.verdict == RunVerdict::kViolation ? event_recorded_at(result.at)
+                    : result.at == TrueTime()                ? 0
+                                                             : result.events;
 }
 
 void ServerCluster::revise_verdict(RunResult& result) const {
-  if (is_interrupted_) return programs::judge_interrupted(result);
-  if (failure_) return judge_failure(*failure_, result);
-  if (phase_ != Phase::kEnding && result.verdict != RunVerdict::kViolation) {
-    return programs::replace_verdict(result, RunVerdict::kIndeterminate, "vacuous",
-                                     "the run reached the limit of events; shorten it");
+  if (failure_ || !has_script_clients()) {
+    if (failure()) judge_failure(*failure(), result);
+    if (!failure()) result.cautions = run_->cautions_about_nodes(result);
+  } else {
+    judge_by_script(result);
   }
-  if (!has_script_clients()) return;
-  if (result.verdict == RunVerdict::kLiveness && result.checked.finding() == nullptr &&
-      harness::waits_only_for_loss(stages_, result.history))
-    programs::replace_verdict(result, RunVerdict::kPass, "", "");
-  if (result.verdict != RunVerdict::kPass) return;
-  weigh_evidence(result);
-  if (const auto why = untested_by_script(scenario(), result, *script_))
-    return programs::replace_verdict(result, RunVerdict::kIndeterminate, "vacuous", *why);
-  result.sentence = "tested: " + describe_tested(result, *script_, stages_);
+  if (is_interrupted_) return programs::judge_interrupted(result);
+  if (!failure() && run_->phase() != Phase::kEnding && result.verdict != RunVerdict::kViolation) {
+    programs::replace_verdict(result, RunVerdict::kIndeterminate, "vacuous",
+                              "the run reached the limit of events; shorten it");
+  }
 }
 
 std::map<std::string, std::uint64_t> ServerCluster::inputs() const {

@@ -8,6 +8,7 @@
 #include "real/harness/hosts/host_folders.h"
 #include "real/harness/launch_command.h"
 #include "real/harness/log_tail.h"
+#include "real/harness/server/script_run.h"
 #include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::harness {
@@ -15,8 +16,7 @@ namespace {
 
 constexpr Duration kResetsLast = milliseconds(300);
 constexpr Duration kClockReadWithin = seconds(3);
-// Then the node restarts, because many servers read their files only at their start.
-constexpr Duration kRunsOnDamageFor = seconds(1);
+constexpr Duration kLookAtEndsEvery = milliseconds(20);
 constexpr Duration kHaltsWithin = seconds(2);
 
 }  // namespace
@@ -51,12 +51,20 @@ Status HostCluster::place(StoreProcess::Options& process) {
   process.environment.push_back("TMPDIR=" + host_tmpdir(node));
   process.environment.push_back("HOSTNAME=" + scenarios::name_of(node));
   Status done = furnish_host(*host.namespaces, node);
-  if (done) done = mount_own_state(*host.namespaces, node, options().declared.host_folders);
+  if (done) done = mount_state(node);
   if (done) done = run_script(cable_script(node, host.namespaces->holder()));
   if (done) done = run_script(interface_script(node), process.namespaces);
   const bool has_delays = std::ranges::any_of(scenario().faults, is_delay, &Fault::kind);
   return done && has_delays && DelayLine::is_possible() ? delays_.connect(node, *host.namespaces)
                                                         : done;
+}
+
+// The script, its server and its results may lie in /tmp. Their folders stay shared there, so that
+// a script does the same wherever it is.
+Status HostCluster::mount_state(NodeId node) {
+  std::error_code unknown;
+  return mount_own_state(*hosts_.at(node).namespaces, node, options().declared.host_folders,
+                         {std::filesystem::current_path(unknown), options().script_folder});
 }
 
 std::string HostCluster::data_of(NodeId node) const { return host_data(node); }
@@ -78,25 +86,32 @@ std::string HostCluster::describe_hosts() const {
 }
 
 Status HostCluster::start_nodes(Duration limit) {
+  for (auto& [node, host] : hosts_) {
+    if (options().is_foreign) host.stray_writes.watch(host.namespaces->holder());
+  }
   Status started = run_sibling(limit);
   if (started) started = ProcessCluster::start_nodes(limit);
   for (const NodeId node : nodes()) copy_logs(node);
   if (!started) return started;
   if (has_clock_faults()) find_clock_readers();
   watch_calm();
-  supervise();
+  pass_on_orderly_ends();
   return {};
 }
 
-Status HostCluster::finish() {
+// Without `exec`, only the shell of a script has got the signal.
+void HostCluster::pass_on_orderly_ends() {
   for (const auto& [node, host] : hosts_) {
+    if (process(node).take_orderly_end()) host.namespaces->signal_all(SIGTERM);
+  }
+  at(now() + kLookAtEndsEvery, [this] { pass_on_orderly_ends(); });
+}
+
+Status HostCluster::finish() {
+  for (const NodeId node : nodes()) {
     look_for_data(node);
     count_packets(node);
     copy_logs(node);
-    if (!host.has_own_fault() || !are_faults_over()) continue;
-    check(Error{Errc::kInvalid, "the cure of an own fault does not succeed on " +
-                                    scenarios::name_of(node) + "; its log is " + log_of_own(node) +
-                                    last_output(log_of_own(node))});
   }
   for (const NodeId node : options().keeps_data ? nodes() : std::vector<NodeId>()) {
     clear_host(node);
@@ -122,36 +137,43 @@ bool HostCluster::can(FaultKind kind) const {
 
 // ---- processes ----
 
+bool HostCluster::is_lost(NodeId node) const {
+  if (script_run() != nullptr) return script_run()->lost_nodes().contains(node);
+  return is_damaged(node) && has_halted(node);
+}
+
+// A mount needs space, so a full disk becomes full again only afterwards.
 void HostCluster::clear_host(NodeId node) {
-  const Host& host = hosts_.at(node);
+  Host& host = hosts_.at(node);
+  const bool had_power = host.disk->has_power();
   kill(node);
   aside([&] {
     host.namespaces->kill_all();
-    if (host.disk->has_power()) return Status();
-    const std::vector<std::string>& folders = options().declared.host_folders;
-    Status done = unmount_own_state(*host.namespaces, folders);
+    if (had_power) return Status();
+    Status done = unmount_own_state(*host.namespaces, options().declared.host_folders);
+    if (done) done = host.disk->set_full(false);
     if (done) done = host.disk->power_on();
-    return done ? mount_own_state(*host.namespaces, node, folders) : done;
+    if (done) done = mount_state(node);
+    return done && host.full_until == TrueTime::never() ? host.disk->set_full(true) : done;
   });
+  if (!had_power && script() != nullptr) host.stray_writes.watch(host.namespaces->holder());
   copy_logs(node);
 }
 
 void HostCluster::start(NodeId node) {
   Host& host = hosts_.at(node);
-  // The cure of an own fault comes first, and supervise() then starts the node.
-  if (is_up(node) || (has_halted(node) && host.has_own_fault())) return;
+  if (is_up(node) || (script_run() != nullptr && !script_run()->may_start(node))) return;
   clear_host(node);
   look_for_data(node);
   host.ready_at = std::filesystem::file_time_type::max();
-  host.started = now();
   host.is_dead = false;
-  host.restarts_at.reset();
   calm_since_.reset();
   last_start_ = now();
   ProcessCluster::start(node);
 }
 
 void HostCluster::kill(NodeId node) {
+  note_stray_writes(node, hosts_.at(node).stray_writes.take_written());
   ProcessCluster::kill(node);
   hosts_.at(node).namespaces->signal_all(SIGKILL);
   const bool was_dead = std::exchange(hosts_.at(node).is_dead, true);
@@ -161,10 +183,10 @@ void HostCluster::kill(NodeId node) {
 
 // The slow steps wait for the next start, so that several hosts can lose power at one instant.
 void HostCluster::power_loss(NodeId node) {
+  if (script() != nullptr) note_stray_writes(node, hosts_.at(node).stray_writes.find_mapped());
   kill(node);
   look_for_data(node);
   copy_logs(node);
-  hosts_.at(node).had_disk_fault = true;
   check(hosts_.at(node).disk->lose_power());
 }
 
@@ -237,19 +259,20 @@ void HostCluster::freeze_wall_clock(NodeId node, bool frozen) {
 
 // ---- disks ----
 
+// The run of a script judges the ends of its servers itself, and starts them again.
 void HostCluster::allow_halts(NodeId node) {
   const Host& host = hosts_.at(node);
-  process(node).allow_halt(host.has_rot || host.has_mistake || now() < host.full_until ||
-                           may_halt_by_script(node));
+  if (script() != nullptr) return;
+  process(node).allow_halt(host.has_rot || host.has_mistake || now() < host.full_until);
 }
 
 void HostCluster::set_disk_fault(NodeId node, const scenarios::DiskFault& fault) {
   Host& host = hosts_.at(node);
-  host.had_disk_fault = true;
   host.full_until = fault.full ? TrueTime::never() : now() + kHaltsWithin;
   allow_halts(node);
+  if (script_run() != nullptr) script_run()->note_disk_errors(node, fault.full);
   aside([&] { return host.disk->set_full(fault.full); });
-  if (fault.full) return;
+  if (fault.full || script() != nullptr) return;
   // The node may be ending right now, so that the nemesis does not start it again.
   at(host.full_until, [this, node] {
     allow_halts(node);
@@ -260,7 +283,10 @@ void HostCluster::set_disk_fault(NodeId node, const scenarios::DiskFault& fault)
 bool HostCluster::rot(NodeId node, scenarios::Structure /*where*/, const Key& which) {
   if (!hosts_.at(node).disk->has_power()) clear_host(node);
   const std::uint64_t draw = random().bits(which);
-  return damage(node, [&](const DataFiles& files) { return files.flip_and_locate(draw); });
+  if (!damage(node, [&](const DataFiles& files) { return files.flip_and_locate(draw); }))
+    return false;
+  if (script_run() != nullptr) script_run()->note_damage(node);
+  return true;
 }
 
 bool HostCluster::truncate_file(NodeId node, std::int64_t bytes, const Key& which) {
@@ -290,7 +316,6 @@ bool HostCluster::damage(NodeId node,
   Host& host = hosts_.at(node);
   host.has_rot = true;
   host.unread.emplace(files.damaged(), fault_periods().size() - 1);
-  if (script() != nullptr) host.restarts_at = now() + kRunsOnDamageFor;
   allow_halts(node);
   return true;
 }

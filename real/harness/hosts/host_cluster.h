@@ -13,6 +13,7 @@
 #include "real/harness/hosts/namespaces.h"
 #include "real/harness/hosts/network_scripts.h"
 #include "real/harness/hosts/own_fault.h"
+#include "real/harness/hosts/stray_writes.h"
 #include "real/harness/process_cluster.h"
 #include "scenarios/spec/fault_kinds.h"
 
@@ -32,10 +33,8 @@ class HostCluster final : public ProcessCluster {
 
   Status start_nodes(Duration limit) override;
   Status finish() override;
-  bool is_lost(NodeId node) const override { return hosts_.at(node).has_rot && has_halted(node); }
-  bool is_curing() const override;
-  std::optional<std::string> doubt() const override;
-  std::vector<scenarios::FaultPeriod> evident_periods() const override;
+  bool is_damaged(NodeId node) const override { return hosts_.at(node).has_rot; }
+  bool is_lost(NodeId node) const override;
   void note_log_line(NodeId node, const std::string& line) override;
   std::string describe_hosts() const override;
 
@@ -54,8 +53,6 @@ class HostCluster final : public ProcessCluster {
   bool rot(NodeId node, scenarios::Structure where, const Key& which) override;
   void wipe(NodeId node) override;
   bool truncate_file(NodeId node, std::int64_t bytes, const Key& which) override;
-  void set_own_fault(const Fault& fault, NodeId node, bool begins) override;
-  bool has_own_fault_struck(const Fault& fault) const override;
 
   bool copy_disk(const Fault& fault, NodeId node) override;
   bool may_make_mistake(const Fault& fault, NodeId node) const override;
@@ -77,20 +74,14 @@ class HostCluster final : public ProcessCluster {
     TrueTime full_until = {};
     bool has_rot = false;
     bool has_mistake = false;
-    std::map<std::uint32_t, OwnFault> own_faults = {};
-    TrueTime started = {};
-    // When it became ready after its last start.
+    // Since when its writes show where it keeps its data (ScriptRun::counts_writes_of()).
     std::filesystem::file_time_type ready_at = std::filesystem::file_time_type::max();
-    bool had_disk_fault = false;
-    bool uses_disk = false;
+    StrayWrites stray_writes = {};
     bool is_dead = false;  // all its processes were killed
     TrueTime filter_since = {};
     // Damaged files that the server has not read yet, each with the number of the fault's period.
     std::set<std::pair<std::filesystem::path, std::size_t>> unread = {};
-    std::optional<TrueTime> restarts_at = {};  // so that it reads them
     ExtraLogs logs = {};
-
-    bool has_own_fault() const;
   };
 
   HostCluster(real::EventLoop& loop, const scenarios::Scenario& scenario,
@@ -101,6 +92,8 @@ class HostCluster final : public ProcessCluster {
   Status open_links() override { return {}; }
   std::string data_of(NodeId node) const override;
   void place_command(NodeId host, ChildOptions& command) override;
+  bool has_evidence(std::size_t period) const override { return reached_.contains(period); }
+  void look_at_hosts() override;
 
   bool has_clock_faults() const;
   void find_clock_readers();
@@ -108,21 +101,16 @@ class HostCluster final : public ProcessCluster {
   void run_for(Duration time);
   // Leaves the host without processes, and with a disk that works.
   void clear_host(NodeId node);
+  Status mount_state(NodeId node);
   void apply_links();
   void allow_halts(NodeId node);
   void watch_calm();
+  void pass_on_orderly_ends();
   void check(const Status& done);
   void aside(const std::function<Status()>& work) { check(while_clients_run(work)); }
   DataFiles exposed_files(NodeId node) const;
   // `harm` returns the place, if it has found one.
   bool damage(NodeId node, const std::function<std::optional<std::string>(const DataFiles&)>& harm);
-
-  // host_script.cc
-  std::string log_of_own(NodeId node) const;
-  bool may_halt_by_script(NodeId node) const;
-  void supervise();
-  void look_for_data(NodeId node);
-  void copy_logs(NodeId node);
 
   // host_evidence.cc
   // For the faults that need it, were in force at that time, and strike one of the nodes.
@@ -130,6 +118,9 @@ class HostCluster final : public ProcessCluster {
   void count_packets(NodeId node);
   void look_for_evidence();
   void look_at_damage(NodeId node);
+  void look_for_data(NodeId node);
+  void note_stray_writes(NodeId node, const std::set<std::string>& paths);
+  void copy_logs(NodeId node);
 
   std::map<NodeId, Host> hosts_;
   DelayLine delays_{loop(), options().seed};

@@ -5,6 +5,7 @@
 
 #include "real/harness/hosts/host_cluster.h"
 #include "real/harness/hosts/host_folders.h"
+#include "real/harness/server/script_run.h"
 
 namespace plumbline::harness {
 
@@ -80,21 +81,41 @@ void HostCluster::note_log_line(NodeId node, const std::string& line) {
     note_evidence(Evidence::kComplaint, {node}, now());
 }
 
-std::vector<scenarios::FaultPeriod> HostCluster::evident_periods() const {
-  std::vector<scenarios::FaultPeriod> periods = fault_periods();
-  for (std::size_t i = 0; script() != nullptr && i < periods.size(); ++i) {
-    const Fault& fault = periods[i].fault;
-    const auto had_data = [&](const auto& one) {
-      const bool is_struck =
-          fault.nodes.empty() || std::ranges::count(fault.nodes, one.first.value) > 0;
-      return is_struck && one.second.had_disk_fault && one.second.uses_disk;
-    };
-    const Evidence needed = shape_of(fault.kind).evidence;
-    if (needed == Evidence::kApplied) continue;
-    periods[i].struck = needed == Evidence::kWrittenData ? std::ranges::any_of(hosts_, had_data)
-                                                         : reached_.contains(i);
+void HostCluster::look_at_hosts() {
+  for (auto& [node, host] : hosts_) {
+    copy_logs(node);
+    note_stray_writes(node, host.stray_writes.take_written());
+    if (script_run()->counts_writes_of(node))
+      host.ready_at = std::min(host.ready_at, std::chrono::file_clock::now());
   }
-  return periods;
+  look_for_evidence();
+}
+
+void HostCluster::copy_logs(NodeId node) {
+  Host& host = hosts_.at(node);
+  if (!host.disk->has_power()) return;
+  const std::string root = "/proc/" + std::to_string(host.namespaces->holder()) + "/root";
+  host.logs.follow(root, node, options().declared.logs, [&](const auto& name, const auto& bytes) {
+    std::ofstream(options().directory + "/" + name + ".log", std::ios::app) << bytes;
+  });
+}
+
+void HostCluster::look_for_data(NodeId node) {
+  const Host& host = hosts_.at(node);
+  if (script_run() == nullptr || !host.disk->has_power()) return;
+  const auto look = [&](const std::string& folder, ScriptRun::Place place) {
+    if (DataFiles(folder).was_written_since(host.ready_at)) script_run()->note_write(node, place);
+  };
+  look(data_of(node), ScriptRun::Place::kData);
+  look(host_changes(node), ScriptRun::Place::kDisk);
+  look(host_tmpdir(node), ScriptRun::Place::kDisk);
+}
+
+// The end of a process closes its files, which looks like a write.
+void HostCluster::note_stray_writes(NodeId node, const std::set<std::string>& paths) {
+  if (script_run() == nullptr || !is_up(node) || !script_run()->counts_writes_of(node)) return;
+  for (const std::string& path : paths)
+    script_run()->note_write(node, ScriptRun::Place::kElsewhere, path);
 }
 
 }  // namespace plumbline::harness

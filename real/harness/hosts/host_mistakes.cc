@@ -5,6 +5,7 @@
 
 #include "real/harness/hosts/data_files.h"
 #include "real/harness/hosts/host_cluster.h"
+#include "real/harness/server/script_run.h"
 #include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::harness {
@@ -49,7 +50,8 @@ void HostCluster::watch_calm() {
 }
 
 bool HostCluster::may_make_mistake(const Fault& /*fault*/, NodeId node) const {
-  return !are_faults_over() && is_up(node) && calm_since_ && *calm_since_ + kCalmFor <= now();
+  return !are_faults_over() && is_up(node) && calm_since_ && *calm_since_ + kCalmFor <= now() &&
+         (script_run() == nullptr || script_run()->do_damaged_nodes_serve());
 }
 
 // The files of a running node would be of different instants.
@@ -64,7 +66,7 @@ bool HostCluster::copy_disk(const Fault& fault, NodeId node) {
 void HostCluster::make_mistake(const Fault& fault, NodeId node) {
   clear_host(node);
   look_for_data(node);
-  hosts_.at(node).had_disk_fault = true;
+  if (script_run() != nullptr) script_run()->note_mistake(node, fault.kind);
   const Key which = Key("nemesis.missing_file").with(fault.id).with(node).with(mistakes_++);
   aside([&, draw = random().bits(which)] { return exposed_files(node).make_mistake(fault, draw); });
   hosts_.at(node).has_mistake =
@@ -78,6 +80,7 @@ void HostCluster::end_mistake(NodeId node, bool undo) {
   if (undo || !is_up(node)) clear_host(node);
   aside([&] { return DataFiles(data_of(node)).end_mistake(undo); });
   hosts_.at(node).has_mistake = false;
+  if (script_run() != nullptr) script_run()->note_end_of_mistake(node, undo);
   allow_halts(node);
 }
 

@@ -1,12 +1,32 @@
+// The part of ScriptRun that leads from the start of the servers to the final phase.
+
 #include "real/harness/server/script_phases.h"
 
 #include <algorithm>
 #include <map>
 
 #include "nodes/base/for_terminal.h"
+#include "real/harness/server/client_protocol.h"
+#include "real/harness/server/script_run.h"
+#include "scenarios/run/sim_run.h"
 #include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::harness {
+namespace {
+
+// Until then, the observer of a store may still have the answer of a node's former process.
+constexpr Duration kStoreObservedAfter = seconds(1);
+// The clients get a moment to write what the next fault may then lose.
+constexpr Duration kServedFor = milliseconds(300);
+
+programs::Failure failed_start(std::string sentence) {
+  return {scenarios::RunVerdict::kLiveness, "liveness", std::move(sentence), ""};
+}
+
+programs::Failure wrong_script(std::string sentence) {
+  return {scenarios::RunVerdict::kInfrastructure, scenarios::kUnsupportedProgram,
+          std::move(sentence), ""};
+}
 
 void begin_rehearsal(const Declarations& declared, scenarios::Stages& stages) {
   stages.is_rehearsal = true;
@@ -20,14 +40,7 @@ void begin_rehearsal(const Declarations& declared, scenarios::Stages& stages) {
   stages.rehearsal_patience = declared.start_within / 6;
 }
 
-std::optional<std::string> explain_failed_rehearsal(const scenarios::Stages& stages,
-                                                    const checker::History& history,
-                                                    const std::string& folder,
-                                                    const Commands& commands) {
-  if (stages.failed_rehearsals.empty()) return std::nullopt;
-  const auto& [id, refusal] = *stages.failed_rehearsals.begin();
-  const std::string client = "c" + std::to_string(id);
-  const std::string log = folder + "/" + client + ".log";
+std::string advice_for_preflight(const checker::History& history) {
   std::string advice =
       "correct the client, let ready() wait until the node serves, or raise START_WITHIN or "
       "ANSWER_WITHIN";
@@ -36,10 +49,11 @@ std::optional<std::string> explain_failed_rehearsal(const scenarios::Stages& sta
     advice +=
         "; if only some nodes serve, set READS_AT=any, WRITES_AT=any or SERVING_NODES in the "
         "script";
-  return "before the first fault, " + for_terminal(refusal) + "; " + advice +
-         "; the log of the client " + client + " is " + log + commands.last_output(log);
+  return advice;
 }
 
+// Whether a write that was called after `since` has succeeded by `until`. If the clients have only
+// read so far, any operation counts.
 bool has_served(const checker::History& history, TrueTime since, TrueTime until) {
   const auto& all = history.operations;
   const auto writes = [](const auto& op) { return effect_of(op) != checker::Effect::kNone; };
@@ -51,6 +65,8 @@ bool has_served(const checker::History& history, TrueTime since, TrueTime until)
   });
 }
 
+}  // namespace
+
 TrueTime calm_since(const std::vector<scenarios::FaultPeriod>& periods) {
   TrueTime since;
   for (const scenarios::FaultPeriod& period : periods) {
@@ -59,38 +75,20 @@ TrueTime calm_since(const std::vector<scenarios::FaultPeriod>& periods) {
   return since;
 }
 
-// The clients get a moment to write what the fault may then lose.
-bool serves_again(const ScriptObserver& script, const std::set<NodeId>& lost,
-                  const checker::History& history, TrueTime since, TrueTime now) {
-  constexpr Duration kServedFor = milliseconds(300);
-  for (NodeId node(1); node.value <= script.node_count(); ++node.value) {
-    if (!lost.contains(node) && !script.is_ready_since(node, since)) return false;
-  }
-  return !script.members().changing &&
-         (!lost.empty() || has_served(history, since, now - kServedFor));
-}
-
 bool is_paced(const scenarios::Scenario& scenario) {
   return std::ranges::any_of(scenario.faults, [](const scenarios::Fault& fault) {
     return fault.await_recovery_ms || fault.await_failover_ms;
   });
 }
 
-void await_members(const ScriptObserver& script, bool is_curing, scenarios::Stages& stages) {
-  stages.awaits_nodes = is_curing || script.members().changing;
-  for (NodeId node(1); node.value <= script.node_count(); ++node.value) {
-    if (!script.is_member(node)) stages.absent->insert(node);
-    if (!stages.absent->contains(node) && !script.is_ready(node)) stages.awaits_nodes = true;
-  }
-}
-
 std::optional<scenarios::Fault> further_try(const scenarios::Scenario& scenario,
-                                            const std::vector<scenarios::FaultPeriod>& periods) {
+                                            const std::vector<scenarios::FaultPeriod>& periods,
+                                            const std::vector<scenarios::FaultPeriod>& evident) {
   using scenarios::Fault;
   constexpr std::ptrdiff_t kFurtherTriesMax = 2;
   std::map<scenarios::FaultKind, std::vector<scenarios::FaultPeriod>> by_kind;
   Fault latest;
-  for (const scenarios::FaultPeriod& period : periods) by_kind[period.fault.kind].push_back(period);
+  for (const scenarios::FaultPeriod& period : evident) by_kind[period.fault.kind].push_back(period);
   for (const Fault& planned : scenario.faults) {
     latest.id = std::max(latest.id, planned.id);
     latest.await_recovery_ms = std::max(latest.await_recovery_ms, planned.await_recovery_ms);
@@ -109,7 +107,7 @@ std::optional<scenarios::Fault> further_try(const scenarios::Scenario& scenario,
     again.await_failover_ms.reset();
     // Damage stays, so it moves on only from a node that had no file for it.
     if (may_cost_the_node(kind) && std::ranges::any_of(periods, [](const auto& one) {
-          return may_cost_the_node(one.fault.kind) && !one.met.empty();
+          return may_cost_the_node(one.fault.kind) && one.struck;
         }))
       return again;
     for (std::uint32_t& node : again.nodes)
@@ -117,6 +115,209 @@ std::optional<scenarios::Fault> further_try(const scenarios::Scenario& scenario,
     return again;
   }
   return std::nullopt;
+}
+
+bool are_idle(const std::vector<scenarios::ClientSlot>& slots,
+              const scenarios::Recorder& recorder) {
+  return recorder.open().empty() && std::ranges::all_of(slots, [](const auto& slot) {
+           return std::cmp_greater_equal(slot.next_operation, slot.spec.operations.high);
+         });
+}
+
+std::optional<std::string> describe_idle_clients(const std::vector<scenarios::FaultPeriod>& periods,
+                                                 std::optional<TrueTime> idle_since) {
+  if (!idle_since) return std::nullopt;
+  std::map<scenarios::FaultKind, bool> was_met;
+  for (const scenarios::FaultPeriod& period : periods)
+    was_met[period.fault.kind] |= period.started < *idle_since;
+  for (const auto& [kind, met] : was_met) {
+    if (met) continue;
+    return "the clients were idle from " + scenarios::seconds_text(*idle_since) +
+           " on, and so during each fault of kind " + name_of(kind) +
+           "; give the workload more operations";
+  }
+  return std::nullopt;
+}
+
+std::string explain_early_failure(const programs::Failure& failure, const std::string& folder) {
+  std::string text = failure.sentence;
+  if (failure.verdict == scenarios::RunVerdict::kCrash)
+    text += "; its log is " + folder + "/" + failure.node + ".log";
+  if (!failure.last_output.empty()) text += "\nits last output:\n" + failure.last_output;
+  return text.substr(0, text.find_last_not_of('\n') + 1);
+}
+
+ScriptRun::ScriptRun(ScriptWorld world) : world_(std::move(world)) {
+  for (const NodeId node : world_.cluster.nodes()) nodes_[node].started = now();
+  began_[Phase::kStart] = now();
+}
+
+std::optional<TrueTime> ScriptRun::began(Phase phase) const {
+  return began_.contains(phase) ? std::optional(began_.at(phase)) : std::nullopt;
+}
+
+void ScriptRun::enter(Phase phase) {
+  PLUMB_ASSERT(phase > phase_);
+  phase_ = phase;
+  began_[phase] = now();
+}
+
+void ScriptRun::fail(programs::Failure failure) {
+  if (!failure_ && !is_stopped_) failure_ = std::move(failure);
+}
+
+std::optional<std::string> ScriptRun::mistake() const {
+  if (!failure_ || (phase_ >= Phase::kFaults && failure_->verdict == scenarios::RunVerdict::kCrash))
+    return std::nullopt;
+  return explain_early_failure(*failure_, world_.folder);
+}
+
+void ScriptRun::step() {
+  for (const auto& sentence : {script_.mistake(), mistake_of_client(world_.recorder)}) {
+    if (sentence) fail(wrong_script(*sentence));
+  }
+  if (failure_ || is_stopped_) return;
+  for (auto& [node, state] : nodes_) supervise(node, state);
+  switch (phase_) {
+    case Phase::kStart: return follow_start();
+    case Phase::kPreflight: return follow_preflight();
+    case Phase::kFaults: return follow_faults();
+    case Phase::kRecovery:
+    case Phase::kEnding: return follow_ending();
+  }
+}
+
+void ScriptRun::follow_start() {
+  const bool are_ready =
+      script_.has_recovered() && (world_.store == nullptr || world_.store->has_recovered());
+  if (are_ready && nemesis_ != nullptr) {
+    enter(Phase::kPreflight);
+    if (world_.store == nullptr) begin_rehearsal(file().declared(), stages_);
+    return world_.start_clients();
+  }
+  if (are_ready || script_.is_setting_up()) began_[Phase::kStart] = now();
+  if (now() < began_[Phase::kStart] + world_.start_within) return;
+  std::string text = "not all servers were ready within " +
+                     std::to_string(world_.start_within.ns / seconds(1).ns) +
+                     " s; if they need longer, set START_WITHIN in the script; " +
+                     (script_.has_recovered() ? world_.store->describe() : script_.explain_wait());
+  if (nodes_.empty()) return fail(failed_start(text));
+  const auto late =
+      std::ranges::find_if(nodes_, [&](const auto& one) { return !script_.is_ready(one.first); });
+  const std::string log =
+      log_of(scenarios::name_of((late == nodes_.end() ? nodes_.begin() : late)->first));
+  text.erase(text.find_last_not_of('\n') + 1);
+  fail(failed_start(text + "\n  " + log +
+                    " ends with:" + world_.clients.commands->last_output(log)));
+}
+
+void ScriptRun::follow_preflight() {
+  if (!stages_.failed_rehearsals.empty()) {
+    const auto& [id, refusal] = *stages_.failed_rehearsals.begin();
+    const std::string client = "c" + std::to_string(id);
+    return fail(failed_start("before the first fault, " + for_terminal(refusal) + "; " +
+                             advice_for_preflight(world_.recorder.history()) +
+                             "; the log of the client " + client + " is " + log_of(client) +
+                             world_.clients.commands->last_output(log_of(client))));
+  }
+  if (stages_.is_rehearsal && stages_.rehearsed.size() < world_.slots.size()) return;
+  stages_.is_rehearsal = false;
+  script_.count_failovers_anew();
+  enter(Phase::kFaults);
+  nemesis_->arm();
+}
+
+// Faults that wait for the server take their time, and a kind that has not reached it comes again.
+void ScriptRun::follow_faults() {
+  if (!idle_since_ && are_idle(world_.slots, world_.recorder)) idle_since_ = now();
+  const scenarios::Scenario& scenario = world_.scenario;
+  if (now() < began_[Phase::kFaults] + final_phase_of(scenario) + nemesis_->postponed()) return;
+  if (is_paced(scenario)) {
+    // The evidence of the last fault needs one more step.
+    if (!std::exchange(were_faults_done_, nemesis_->is_done())) return;
+    if (const auto again = further_try(scenario, world_.periods, evident_periods())) {
+      were_faults_done_ = false;
+      return nemesis_->add_now(*again);
+    }
+  }
+  nemesis_->heal_all();
+  enter(Phase::kRecovery);
+  follow_ending();
+}
+
+bool ScriptRun::may_begin(const scenarios::Fault& fault) const {
+  const TrueTime since = calm_since(world_.periods);
+  if (since > now() || is_curing() || script_.members().changing) return false;
+  // All mistakes wait for the same calm, but `old-copy` would also ask for its copy.
+  if (family_of(fault.kind) == scenarios::FaultFamily::kOperator &&
+      !world_.cluster.may_make_mistake({.kind = scenarios::FaultKind::kEmptied},
+                                       nodes_.begin()->first))
+    return false;
+  const std::set<NodeId> lost = lost_nodes();
+  for (const scenarios::Server& one : world_.servers) {
+    if (!lost.contains(one.node) && !script_.is_ready_since(one.node, since)) return false;
+  }
+  return !lost.empty() || has_served(world_.recorder.history(), since, now() - kServedFor);
+}
+
+// The clients of a script wait for the nodes. Those of a store, and their checks, expect service
+// soon after the faults, so they learn of that end only when the servers are back.
+void ScriptRun::follow_ending() {
+  std::set<NodeId> absent = nemesis_->outside();
+  stages_.may_refuse.clear();
+  for (const NodeId node : lost_nodes()) {
+    if (absent.insert(node).second && world_.cluster.is_up(node) && script_.is_member(node))
+      stages_.may_refuse.insert(node);
+  }
+  stages_.awaits_nodes = is_curing() || script_.members().changing;
+  for (const auto& [node, state] : nodes_) {
+    if (!script_.is_member(node)) absent.insert(node);
+    if (!absent.contains(node) && !script_.is_ready(node)) stages_.awaits_nodes = true;
+  }
+  stages_.absent = std::move(absent);
+  if (phase_ == Phase::kEnding) return;
+  const Duration waited = now() - began_[Phase::kRecovery];
+  if (world_.store == nullptr || waited > quiet_time() / 2 ||
+      (waited > kStoreObservedAfter && has_recovered())) {
+    enter(Phase::kEnding);
+    world_.finish_clients();
+  }
+}
+
+bool ScriptRun::has_recovered() const {
+  if (!stages_.absent || stages_.awaits_nodes) return false;
+  const auto is_back = [this](NodeId node) {
+    return world_.cluster.is_up(node) || stages_.absent->contains(node);
+  };
+  // The observer of a store would wait for the absent nodes.
+  return std::ranges::all_of(world_.cluster.nodes(), is_back) &&
+         (world_.store == nullptr || !stages_.absent->empty() || world_.store->has_recovered());
+}
+
+bool ScriptRun::has_finished() const {
+  return phase_ == Phase::kEnding &&
+         std::ranges::all_of(world_.slots, &scenarios::ClientSlot::done) && has_recovered();
+}
+
+// Neither the start of a client for each node nor the wait for a damaged node is slowness of the
+// other servers.
+bool ScriptRun::must_stop() const {
+  if (failure_ || phase_ != Phase::kEnding) return failure_.has_value();
+  const Duration starts = world_.clients.slowest_start * (2 * std::ssize(world_.servers));
+  const Duration repair = stages_.may_refuse.empty() ? Duration() : repair_time();
+  return now() > began_.at(Phase::kEnding) + quiet_time() + starts + repair;
+}
+
+void ScriptRun::stop() {
+  for (const auto& [node, state] : nodes_) {
+    if (!state.has_own_fault() || !must_stop()) continue;
+    const std::string log = log_of(scenarios::name_of(node) + "-faults");
+    fail(wrong_script("the cure of an own fault does not succeed on " + scenarios::name_of(node) +
+                      "; its log is " + log + world_.clients.commands->last_output(log)));
+  }
+  has_finished_in_time_ = has_finished();
+  standstill_ = find_standstill();
+  is_stopped_ = true;
 }
 
 }  // namespace plumbline::harness

@@ -1,18 +1,33 @@
+// The part of ScriptRun that says what a run has found, and what it has tested.
+
 #include "real/harness/server/script_verdict.h"
 
 #include <algorithm>
 #include <set>
+#include <sstream>
 #include <utility>
 
 #include "checker/check.h"
 #include "checker/guarantees/ending.h"
 #include "checker/history/text.h"
+#include "checker/verdict/loss.h"
 #include "nodes/base/for_terminal.h"
+#include "real/harness/server/own_check.h"
 #include "real/harness/server/own_workload.h"
+#include "real/harness/server/script_phases.h"
+#include "real/harness/server/script_run.h"
+#include "scenarios/run/identity.h"
+#include "scenarios/run/stuck.h"
 #include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::harness {
 namespace {
+
+using scenarios::Evidence;
+using scenarios::RunResult;
+using scenarios::RunVerdict;
+
+constexpr const char* kAdviceForData = "let the server keep its data in $DATA, or set HOST_FOLDERS";
 
 std::string missing_evidence(scenarios::FaultKind kind) {
   using enum scenarios::Evidence;
@@ -57,15 +72,7 @@ std::string failovers_text(const ScriptObserver& script) {
   return count == 0 ? "no failover" : checker::count_text(count, "failover");
 }
 
-}  // namespace
-
-void judge_log_line(const Declarations& declared, const std::string& name, const std::string& line,
-                    scenarios::Recorder& recorder) {
-  if (!declared.fail_on_log || !declared.fail_on_log->is_in(line)) return;
-  recorder.object("log-pattern",
-                  name + ".log matches FAIL_ON_LOG: " + for_terminal(line.substr(0, 500)));
-}
-
+// `own_reports` are those of the script's function check.
 checker::CheckResult check_script_history(const scenarios::Scenario& scenario,
                                           const checker::History& history,
                                           const checker::CheckOptions& options,
@@ -84,22 +91,25 @@ checker::CheckResult check_script_history(const scenarios::Scenario& scenario,
   return checked;
 }
 
-bool waits_only_for_loss(const scenarios::Stages& stages, const checker::History& history) {
-  return !stages.awaits_nodes && stages.refusals.empty() &&
-         checker::judge_ending(history, history.meta.semantics).loss;
-}
-
-void count_evidence(const scenarios::Scenario& scenario, scenarios::RunResult& result) {
+// Makes the periods and the tallies agree with the evidence.
+void count_evidence(const scenarios::Scenario& scenario,
+                    const std::vector<scenarios::FaultPeriod>& evident, RunResult& result) {
   std::map<scenarios::FaultKind, std::uint64_t> reached;
-  for (const scenarios::FaultPeriod& period : result.fault_periods)
-    reached[period.fault.kind] += period.struck ? 1 : 0;
+  for (const scenarios::FaultPeriod& one : evident) {
+    reached[one.fault.kind] += one.struck ? 1 : 0;
+    for (scenarios::FaultPeriod& period : result.fault_periods) {
+      if (period.fault.id == one.fault.id && period.started == one.started)
+        period.struck = one.struck;
+    }
+  }
   for (auto& [kind, tally] : result.faults) {
     tally.is_by_chance = std::ranges::count(scenario.drawn_kinds, kind) > 0;
-    if (shape_of(kind).evidence != scenarios::Evidence::kApplied)
+    if (shape_of(kind).evidence != Evidence::kApplied)
       tally.struck = std::min(tally.struck, reached[kind]);
   }
 }
 
+// Why the run is no pass: a kind that the user has named never struck, or none did.
 std::optional<std::string> lack_of_evidence(const scenarios::RunResult& result) {
   const bool has_any_struck =
       std::ranges::any_of(result.faults, [](const auto& one) { return one.second.struck > 0; });
@@ -110,20 +120,7 @@ std::optional<std::string> lack_of_evidence(const scenarios::RunResult& result) 
   return std::nullopt;
 }
 
-std::optional<std::string> untested_by_script(const scenarios::Scenario& scenario,
-                                              const scenarios::RunResult& result,
-                                              const ScriptObserver& script) {
-  if (!script.leaders().was_any_seen() && script.file().knows_leader() &&
-      std::ranges::any_of(scenario.faults, &scenarios::Fault::at_leader))
-    return "no fault could aim at the leader, because leader() has never succeeded";
-  const scenarios::GeneratorInfo* const workload =
-      scenarios::generator_named(scenario.workloads.front().kind);
-  if (workload != nullptr && workload->reads != scenarios::GeneratorInfo::Reads::kNever &&
-      std::ranges::none_of(result.history.operations, checker::is_final_read))
-    return "all nodes have halted over damaged files, so nothing could be read in the end";
-  return lack_of_evidence(result);
-}
-
+// For a pass: "2 failovers, 5 restarts; faults: partition (2), kill (1); ...".
 std::string describe_tested(const scenarios::RunResult& result, const ScriptObserver& script,
                             const scenarios::Stages& stages) {
   std::string faults;
@@ -138,7 +135,8 @@ std::string describe_tested(const scenarios::RunResult& result, const ScriptObse
   text += faults.empty() ? ", no faults" : "; faults: " + faults;
   if (!missed.empty()) text += "; without effect: " + missed;
   const checker::History& history = result.history;
-  if (stages.has_written_in_peace && !history.meta.semantics.empty())
+  const bool has_node_left = stages.absent && stages.absent->size() < script.node_count();
+  if (stages.has_written_in_peace && has_node_left && !history.meta.semantics.empty())
     text += "; each key took a write again";
   std::set<std::string> servers;
   for (const checker::Operation& op : history.operations) {
@@ -153,38 +151,326 @@ std::string describe_tested(const scenarios::RunResult& result, const ScriptObse
          (lacks_comparison ? "; the nodes were not compared" : "");
 }
 
-std::vector<std::string> remarks_on_gaps(const scenarios::RunResult& result,
-                                         const ScriptObserver& script,
-                                         const scenarios::Nemesis& nemesis) {
-  using Wait = scenarios::Nemesis::Wait;
+std::optional<std::string> describe_unaccounted(const checker::History& history) {
   constexpr std::size_t kNamedMax = 10;
-  std::vector<std::string> remarks;
-  for (const std::string& name : script.file().helpers())
-    remarks.push_back("the script calls its function " + name + "() itself, so plumbline does not");
-  for (const auto& [kind, tally] : result.faults) {
-    if (was_missed(result, kind) && tally.is_by_chance && nemesis.is_done())
-      remarks.push_back(missing_evidence(kind));
-  }
-  if (nemesis.has_waited_in_vain(Wait::kRecovery))
-    remarks.emplace_back(
-        "the cluster did not recover between two faults; if it is only slow, raise RECOVER_WITHIN");
-  if (nemesis.has_waited_in_vain(Wait::kFailover) && script.file().knows_leader()) {
-    remarks.emplace_back(
-        "a fault held the leader up to its limit, and no node took over; raise "
-        "FAILOVER_WITHIN, or set it to 0 if the leader never changes");
-  }
-  const checker::History& history = result.history;
   const auto missing = checker::judge_ending(history, history.meta.semantics).unaccounted;
-  if (missing.empty()) return remarks;
+  if (missing.empty()) return std::nullopt;
   std::string elements;
   for (std::size_t i = 0; i < std::min(missing.size(), kNamedMax); ++i)
     add_to_list(elements, to_text(history.operations[missing[i]].arguments[0]));
-  remarks.push_back("durability is not established: no answer returned " +
-                    checker::count_text(missing.size(), "acknowledged element") + " (" + elements +
-                    (missing.size() > kNamedMax ? ", ..." : "") +
-                    "), which dequeues of unknown outcome may have taken; let the client answer "
-                    "fail where it can, or pass --level total-queue");
-  return remarks;
+  return "durability is not established: no answer returned " +
+         checker::count_text(missing.size(), "acknowledged element") + " (" + elements +
+         (missing.size() > kNamedMax ? ", ..." : "") +
+         "), which dequeues of unknown outcome may have taken; let the client answer fail where it "
+         "can, or pass --level total-queue";
+}
+
+bool is_of_disk(scenarios::FaultKind kind) {
+  return shape_of(kind).evidence == Evidence::kWrittenData || may_cost_the_node(kind) ||
+         family_of(kind) == scenarios::FaultFamily::kDisk;
+}
+
+// The property identifies a failure while its run is shrunk, and a shorter run may no longer prove
+// a loss. So a lost write keeps the property of the check that it breaks.
+scenarios::Violation violation_of(const checker::Report& finding,
+                                  const checker::CheckResult& checked) {
+  const auto broken = std::ranges::find_if(checked.reports, [](const checker::Report& report) {
+    return report.verdict == checker::Verdict::kInvalid && report.property != checker::kLostWrite;
+  });
+  const bool is_loss = finding.property == checker::kLostWrite && broken != checked.reports.end();
+  return {.property = is_loss ? broken->property : finding.property,
+          .sentence = finding.sentence,
+          .at = TrueTime{finding.to},
+          .cause = finding.topic.empty() ? scenarios::gist_of(finding.sentence) : finding.topic};
+}
+
+bool has_failed(const RunResult& result) {
+  return result.verdict != RunVerdict::kPass && result.verdict != RunVerdict::kIndeterminate;
+}
+
+}  // namespace
+
+void judge_log_line(const Declarations& declared, const std::string& name, const std::string& line,
+                    scenarios::Recorder& recorder) {
+  if (!declared.fail_on_log || !declared.fail_on_log->is_in(line)) return;
+  recorder.object("log-pattern",
+                  name + ".log matches FAIL_ON_LOG: " + for_terminal(line.substr(0, 500)));
+}
+
+void drop_final_reads(checker::History& history) {
+  for (checker::Operation& operation : history.operations) {
+    if (checker::is_final_read(operation)) operation.set_note("");
+  }
+}
+
+bool waits_only_for_loss(const scenarios::Stages& stages, const checker::History& history) {
+  return !stages.awaits_nodes && stages.refusals.empty() &&
+         checker::judge_ending(history, history.meta.semantics).loss;
+}
+
+void decide(const RunEnd& end, const scenarios::Recorder& recorder, RunResult& result) {
+  const auto give = [&](RunVerdict verdict, const scenarios::Violation& found) {
+    result.verdict = verdict;
+    result.property = found.property;
+    result.sentence = found.sentence;
+    result.at = found.at;
+    result.stuck = found.stuck;
+    result.cause = found.cause;
+    result.stalls = found.stalls;
+  };
+  const checker::Report* const found = result.checked.finding();
+  if (end.failure && end.failure->verdict == RunVerdict::kInfrastructure)
+    return programs::judge_failure(*end.failure, result);
+  if (found != nullptr && found->verdict == checker::Verdict::kInvalid)
+    return give(RunVerdict::kViolation, violation_of(*found, result.checked));
+  if (const auto& objection = recorder.objection())
+    return give(RunVerdict::kViolation, {objection->property, objection->sentence, objection->at});
+  if (end.failure) return programs::judge_failure(*end.failure, result);
+  if (end.is_interrupted)
+    return give(RunVerdict::kIndeterminate, {"interrupted", "the run was interrupted", {}});
+  if (end.standstill) return give(RunVerdict::kLiveness, *end.standstill);
+  if (end.untested) return give(RunVerdict::kIndeterminate, {"vacuous", *end.untested, {}});
+  if (found != nullptr)
+    return give(RunVerdict::kIndeterminate, {found->property, found->sentence, {}});
+  const std::optional<std::string> why = scenarios::vacuous(result);
+  why ? give(RunVerdict::kIndeterminate, {"vacuous", *why, {}}) : give(RunVerdict::kPass, {});
+}
+
+std::vector<std::string> cautions_about_absence(const scenarios::Stages& stages,
+                                                const checker::History& history) {
+  std::vector<std::string> cautions;
+  for (const NodeId node : stages.absent.value_or(std::set<NodeId>())) {
+    const std::string name = scenarios::name_of(node);
+    const bool was_read = std::ranges::any_of(history.operations, [&](const auto& op) {
+      return checker::is_final_read(op) && op.server() == name;
+    });
+    cautions.push_back(name + (was_read && stages.may_refuse.contains(node)
+                                   ? " refused requests after the damage to its files"
+                                   : " was out of service in the end"));
+  }
+  return cautions;
+}
+
+std::vector<std::string> cautions_about_ending(const scenarios::Stages& stages,
+                                               const checker::CheckOptions& options,
+                                               const RunResult& result) {
+  std::vector<std::string> cautions;
+  const auto about = [&](const std::set<NodeId>& nodes, const char* fact) {
+    for (const NodeId node : nodes) cautions.push_back(scenarios::name_of(node) + fact);
+  };
+  about(stages.took_no_write, " took no write before the faults, so one node suffices for writes");
+  about(stages.took_no_read, " took no read before the faults, so its data was not compared");
+  if (stages.has_lagged && !has_failed(result))
+    cautions.emplace_back("the first final reads were stale, and then settled");
+  if (options.params.durable) return cautions;
+  const checker::History& history = result.history;
+  if (const auto loss = checker::judge_ending(history, history.meta.semantics).loss)
+    cautions.push_back(loss->sentence);
+  return cautions;
+}
+
+// ---- what was tested ----
+
+// An operator's mistake touches only $DATA, but a loss of power the whole disk.
+bool ScriptRun::has_written_for(const scenarios::Fault& fault) const {
+  const bool is_mistake = family_of(fault.kind) == scenarios::FaultFamily::kOperator;
+  return std::ranges::any_of(nodes_, [&](const auto& one) {
+    const auto& [node, state] = one;
+    if (!fault.nodes.empty() && std::ranges::count(fault.nodes, node.value) == 0) return false;
+    return is_mistake ? state.had_mistake && state.written.contains(Place::kData)
+                      : !state.written.empty();
+  });
+}
+
+std::vector<scenarios::FaultPeriod> ScriptRun::evident_periods() const {
+  std::vector<scenarios::FaultPeriod> periods = world_.periods;
+  for (std::size_t i = 0; i < periods.size(); ++i) {
+    const Evidence needed = shape_of(periods[i].fault.kind).evidence;
+    if (needed == Evidence::kApplied) continue;
+    periods[i].struck = needed == Evidence::kWrittenData ? has_written_for(periods[i].fault)
+                                                         : world_.has_evidence(i);
+  }
+  return periods;
+}
+
+bool ScriptRun::had_fault_of_disk() const {
+  return std::ranges::any_of(world_.periods,
+                             [](const auto& period) { return is_of_disk(period.fault.kind); });
+}
+
+// Empty unless a fault of a disk may have missed data.
+std::string ScriptRun::describe_writes_elsewhere() const {
+  if (writers_elsewhere_.empty() || !had_fault_of_disk()) return {};
+  constexpr std::size_t kNamedMax = 3;
+  std::string paths;
+  std::set<NodeId> writers;
+  for (std::size_t count = 0; const auto& [path, node] : writers_elsewhere_) {
+    if (++count <= kNamedMax + 1) add_to_list(paths, count > kNamedMax ? "..." : path);
+    writers.insert(node);
+  }
+  std::string names;
+  for (const NodeId node : writers) add_to_list(names, scenarios::name_of(node));
+  return names + " may keep data in " + for_terminal(paths) + ", which no loss of power reaches";
+}
+
+std::optional<std::string> ScriptRun::doubt() const {
+  std::map<std::string, bool> has_struck;
+  for (const scenarios::FaultPeriod& period : world_.periods) {
+    const scenarios::FaultKind kind = period.fault.kind;
+    if (kind == scenarios::FaultKind::kOwn)
+      has_struck[name_of_own(file(), period.fault)] |= period.struck;
+    // Damage also reaches a server that only reads its files.
+    if (!is_of_disk(kind) || shape_of(kind).evidence == Evidence::kDamageRead || has_any_written())
+      continue;
+    const std::string elsewhere = describe_writes_elsewhere();
+    return "faults of the disk had no effect, because the nodes wrote nothing to $DATA while the "
+           "clients ran; " +
+           (elsewhere.empty() ? "" : elsewhere + "; ") + kAdviceForData;
+  }
+  for (const auto& [name, struck] : has_struck) {
+    if (!struck) return "fault_" + name + "() has always failed; see the logs n*-faults.log";
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> ScriptRun::find_untested(const RunResult& result) const {
+  const scenarios::Scenario& scenario = world_.scenario;
+  if (auto idle = describe_idle_clients(world_.periods, idle_since_)) return idle;
+  if (auto why = doubt()) return why;
+  if (!script_.leaders().was_any_seen() && file().knows_leader() &&
+      std::ranges::any_of(scenario.faults, &scenarios::Fault::at_leader))
+    return "no fault could aim at the leader, because leader() has never succeeded";
+  const scenarios::GeneratorInfo* const workload =
+      scenarios::generator_named(scenario.workloads.front().kind);
+  if (workload != nullptr && workload->reads != scenarios::GeneratorInfo::Reads::kNever &&
+      std::ranges::none_of(result.history.operations, checker::is_final_read))
+    return "all nodes have halted or refuse their clients over damaged files, so nothing could be "
+           "read in the end";
+  return lack_of_evidence(result);
+}
+
+// ---- what is stuck ----
+
+std::vector<scenarios::Stall> ScriptRun::stalls() const {
+  std::vector<scenarios::Stall> found;
+  if (!stages_.absent) return found;
+  for (const auto& [node, state] : nodes_) {
+    if (stages_.absent->contains(node) || (!state.exit && script_.is_ready(node))) continue;
+    found.push_back(
+        {"not-ready", node, state.exit.value_or(scenarios::name_of(node) + " is not ready")});
+  }
+  if (script_.members().changing) found.push_back({"members", {}, script_.explain_wait()});
+  // While the clients wait for the nodes, their refusals are old.
+  for (const auto& [client, refusal] : stages_.refusals) {
+    const std::string text = for_terminal(refusal);
+    if (!stages_.awaits_nodes && std::ranges::count(found, text, &scenarios::Stall::text) == 0)
+      found.push_back({"unavailable", {}, text});
+  }
+  if (!found.empty() || world_.store == nullptr || has_recovered()) return found;
+  std::istringstream lines(world_.store->describe());
+  for (std::string line; std::getline(lines, line);) found.push_back({"not-recovered", {}, line});
+  return found;
+}
+
+std::optional<scenarios::Violation> ScriptRun::find_standstill() const {
+  if (world_.store != nullptr || phase_ != Phase::kEnding || has_finished() ||
+      waits_only_for_loss(stages_, world_.recorder.history()))
+    return std::nullopt;
+  std::vector<scenarios::Stall> all = stalls();
+  for (const scenarios::ClientSlot& slot : world_.slots) {
+    if (all.empty() && !slot.done)
+      all.push_back({"client-waits", {}, "c" + std::to_string(slot.id) + " has not finished"});
+  }
+  if (all.empty()) all.push_back({"not-ready", {}, "a node has just ended"});
+  return scenarios::Violation{.property = "liveness",
+                              .sentence = "unavailable " +
+                                          std::to_string(world_.scenario.quiet_ms / 1000) +
+                                          " s after the last fault" + scenarios::clauses_of(all),
+                              .at = now(),
+                              .stuck = scenarios::without_particulars(all.front().text),
+                              .cause = all.front().kind,
+                              .stalls = all};
+}
+
+// ---- the verdict ----
+
+// A history without its final operations could make the check see a loss.
+std::vector<checker::Report> ScriptRun::run_own_check(const Result<std::string>& folder,
+                                                      const RunToEnd& run) const {
+  const scenarios::WorkloadSpec& workload = world_.scenario.workloads.front();
+  if (!file().checks(workload.kind) || !has_finished_in_time_) return {};
+  const checker::History& history = world_.recorder.history();
+  const Result<std::string> call = folder ? prepare_own_check(history, *folder) : folder;
+  const Result<ProcessEnd> end =
+      call ? run(script_.check_command(workload, world_.cluster.random().seed(), *call, *folder))
+           : call.error();
+  if (end) return read_own_check(history, *folder, *end);
+  return {{.verdict = checker::Verdict::kUnknown,
+           .property = kOwnCheckProperty,
+           .sentence = end.error().detail}};
+}
+
+void ScriptRun::judge(const checker::CheckOptions& options,
+                      std::vector<checker::Report> own_reports, bool is_interrupted,
+                      RunResult& result) const {
+  PLUMB_ASSERT(is_stopped_ && world_.store == nullptr);
+  count_evidence(world_.scenario, evident_periods(), result);
+  if (is_interrupted || failure_) drop_final_reads(result.history);
+  result.checked =
+      check_script_history(world_.scenario, result.history, options, std::move(own_reports));
+  decide({is_interrupted, failure_, standstill_, find_untested(result)}, world_.recorder, result);
+  if (result.verdict == RunVerdict::kPass)
+    result.sentence = "tested: " + describe_tested(result, script_, stages_);
+  result.cautions = list_cautions(options, result);
+  const std::string elsewhere = describe_writes_elsewhere();
+  if (elsewhere.empty() || result.verdict != RunVerdict::kPass) return;
+  std::erase_if(result.checked.reports,
+                [](const checker::Report& one) { return one.property == "durability"; });
+  result.sentence += "; " + elsewhere;
+  result.cautions.push_back("durability is not established: " + elsewhere + "; " + kAdviceForData +
+                            ", and name logs in EXTRA_LOGS");
+}
+
+std::vector<std::string> ScriptRun::cautions_about_nodes(const RunResult& result) const {
+  using Wait = scenarios::Nemesis::Wait;
+  std::vector<std::string> cautions;
+  if (nemesis_->has_waited_in_vain(Wait::kRecovery))
+    cautions.emplace_back(
+        "the cluster did not recover between two faults; if it is only slow, raise RECOVER_WITHIN");
+  if (nemesis_->has_waited_in_vain(Wait::kFailover) && file().knows_leader()) {
+    cautions.emplace_back(
+        "a fault held the leader up to its limit, and no node took over; raise "
+        "FAILOVER_WITHIN, or set it to 0 if the leader never changes");
+  }
+  if (result.verdict == RunVerdict::kLiveness && !failure_ &&
+      (stages_.awaits_nodes || !stages_.refusals.empty()))
+    cautions.emplace_back(
+        "if the server is only slow to recover, raise RECOVER_WITHIN, or quiet_ms in a scenario");
+  std::ranges::move(cautions_about_absence(stages_, result.history), std::back_inserter(cautions));
+  return cautions;
+}
+
+std::vector<std::string> ScriptRun::list_cautions(const checker::CheckOptions& options,
+                                                  const RunResult& result) const {
+  std::vector<std::string> cautions = cautions_about_nodes(result);
+  for (const std::string& name : file().helpers())
+    cautions.push_back("the script calls its function " + name +
+                       "() itself, so plumbline does not");
+  for (const auto& [kind, tally] : result.faults) {
+    if (was_missed(result, kind) && tally.is_by_chance && phase_ > Phase::kFaults)
+      cautions.push_back(missing_evidence(kind));
+  }
+  if (auto unaccounted = describe_unaccounted(result.history)) cautions.push_back(*unaccounted);
+  std::ranges::move(cautions_about_ending(stages_, options, result), std::back_inserter(cautions));
+  const auto ends = std::ranges::count_if(result.history.operations, [](const auto& op) {
+    return op.note().view().starts_with(ClientProcess::kHasEnded);
+  });
+  if (ends > 0) {
+    cautions.push_back("clients have ended by themselves " +
+                       checker::count_text(static_cast<std::uint64_t>(ends), "time") +
+                       "; their logs are nodes/c*.log in the folder of the run");
+  }
+  return cautions;
 }
 
 }  // namespace plumbline::harness

@@ -1,0 +1,181 @@
+// The part of ScriptRun that does for each node what an operator or a service manager would.
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <csignal>
+#include <ranges>
+
+#include "real/harness/server/script_phases.h"
+#include "real/harness/server/script_run.h"
+
+namespace plumbline::harness {
+namespace {
+
+constexpr Duration kRestartAfter = seconds(1);
+constexpr Duration kRunsOnDamageFor = seconds(1);
+
+}  // namespace
+
+bool ScriptRun::NodeState::has_own_fault() const {
+  return !std::ranges::all_of(own_faults, [](const auto& one) { return one.second.is_over(); });
+}
+
+void ScriptRun::supervise(NodeId node, NodeState& state) {
+  scenarios::Cluster& cluster = world_.cluster;
+  for (auto& [id, fault] : state.own_faults) fault.follow(now());
+  state.was_ready = state.was_ready || script_.is_ready(node);
+  const TrueTime since = std::max(calm_since(world_.periods), state.started);
+  state.may_refuse = is_damaged(node) &&
+                     (state.may_refuse || (since < now() - repair_time() && refuses_clients(node)));
+  const bool has_halted = cluster.has_halted(node);
+  if (state.restarts_at && *state.restarts_at <= now()) {
+    state.restarts_at.reset();
+    if (!cluster.is_up(node) && !has_halted) return;
+    if (!has_halted) cluster.kill(node);
+    return cluster.start(node);
+  }
+  const bool is_in_vain = state.has_disk_errors || state.is_mistake_open ||
+                          (is_damaged(node) && !state.had_disk_errors);
+  if (has_halted && !is_in_vain && now() > state.started + kRestartAfter) cluster.start(node);
+}
+
+// The cure of an own fault comes first, and supervise() then starts the node.
+bool ScriptRun::may_start(NodeId node) const {
+  return !world_.cluster.is_up(node) && script_.is_in_service(node) &&
+         !(world_.cluster.has_halted(node) && nodes_.at(node).has_own_fault());
+}
+
+void ScriptRun::note_restart(NodeId node) {
+  script_.note_start(node);
+  world_.clients.all_dead_since.reset();
+  NodeState& state = nodes_.at(node);
+  state.started = now();
+  state.was_ready = false;
+  state.had_disk_errors = state.has_disk_errors;
+  state.exit.reset();
+  state.restarts_at.reset();
+}
+
+void ScriptRun::note_exit(NodeId node, ProcessEnd end, bool was_asked, std::string_view log) {
+  // On SIGTERM, etcd dies of the signal, a JVM exits with 143, and NATS with 1.
+  if (was_asked && (!end.by_signal || end.code == SIGTERM)) return;
+  std::string last;
+  programs::append_log(last, log);
+  programs::Failure failure =
+      programs::failure_of(scenarios::name_of(node), {"exit", end.text()}, last);
+  NodeState& state = nodes_.at(node);
+  state.exit = failure.sentence;
+  const bool has_cause = state.had_disk_errors || state.mistake || is_damaged(node) ||
+                         state.has_own_fault() || script_.is_moving(node) ||
+                         (file().restarts_on_exit() && phase_ != Phase::kStart);
+  if (has_cause) return;
+  if (end.code == 0) failure.sentence += "; a server must stay in the foreground";
+  fail(std::move(failure));
+}
+
+// ---- disks ----
+
+void ScriptRun::note_disk_errors(NodeId node, bool has_errors) {
+  NodeState& state = nodes_.at(node);
+  state.has_disk_errors = has_errors;
+  state.had_disk_errors = state.had_disk_errors || has_errors;
+}
+
+void ScriptRun::note_damage(NodeId node) { nodes_.at(node).restarts_at = now() + kRunsOnDamageFor; }
+
+void ScriptRun::note_mistake(NodeId node, scenarios::FaultKind kind) {
+  using enum scenarios::FaultKind;
+  NodeState& state = nodes_.at(node);
+  state.had_mistake = true;
+  state.mistake = kind;
+  state.is_mistake_open = kind == kMissingFile || kind == kSiblingDisk;
+}
+
+void ScriptRun::note_end_of_mistake(NodeId node, bool is_undone) {
+  NodeState& state = nodes_.at(node);
+  if (std::exchange(state.is_mistake_open, false) && is_undone) state.mistake.reset();
+}
+
+// The operator returns a missing file only to a server that has ended.
+bool ScriptRun::is_damaged(NodeId node) const {
+  const NodeState& state = nodes_.at(node);
+  return world_.is_damaged(node) ||
+         (state.mistake == scenarios::FaultKind::kMissingFile && !state.is_mistake_open);
+}
+
+bool ScriptRun::refuses_clients(NodeId node) const {
+  if (!script_.is_ready(node)) return true;
+  if (world_.store != nullptr) return !world_.store->has_recovered();
+  const std::string name = scenarios::name_of(node);
+  for (const checker::Operation& op : std::views::reverse(world_.recorder.history().operations)) {
+    if (op.returned_at != checker::kNever && op.server() == name)
+      return op.outcome != checker::Outcome::kOk;
+  }
+  return false;
+}
+
+bool ScriptRun::do_damaged_nodes_serve() const {
+  return std::ranges::none_of(world_.cluster.nodes(), [this](NodeId node) {
+    return is_damaged(node) && refuses_clients(node);
+  });
+}
+
+std::set<NodeId> ScriptRun::lost_nodes() const {
+  std::set<NodeId> lost;
+  for (const auto& [node, state] : nodes_) {
+    if (state.may_refuse || (is_damaged(node) && world_.cluster.has_halted(node)))
+      lost.insert(node);
+  }
+  return lost;
+}
+
+// If the clients only read, all data is from the start.
+bool ScriptRun::counts_writes_of(NodeId node) const {
+  const auto only_reads = [](const auto& slot) { return slot.spec.read_ppm == 1'000'000; };
+  return (phase_ != Phase::kStart && nodes_.at(node).was_ready) ||
+         std::ranges::all_of(world_.slots, only_reads);
+}
+
+// In the preflight, a runtime may still fill its caches of compiled code.
+void ScriptRun::note_write(NodeId node, Place place, const std::string& path) {
+  constexpr std::size_t kPathsMax = 1'000;
+  if (place != Place::kElsewhere) {
+    nodes_.at(node).written.insert(place);
+    return;
+  }
+  const bool is_log = std::ranges::any_of(file().declared().logs, [&](const std::string& pattern) {
+    return ::fnmatch(pattern.c_str(), path.c_str(), 0) == 0;
+  });
+  if (phase_ >= Phase::kFaults && !is_log && writers_elsewhere_.size() < kPathsMax)
+    writers_elsewhere_.emplace(path, node);
+}
+
+bool ScriptRun::has_any_written() const {
+  return std::ranges::any_of(nodes_, [](const auto& one) { return !one.second.written.empty(); });
+}
+
+// ---- own faults ----
+
+void ScriptRun::set_own_fault(const scenarios::Fault& fault, NodeId node, bool begins) {
+  auto& own_faults = nodes_.at(node).own_faults;
+  if (!begins) return own_faults.at(fault.id).end();
+  own_faults.insert_or_assign(
+      fault.id,
+      begin_own_fault(file(), world_.servers, name_of_own(file(), fault), node,
+                      log_of(scenarios::name_of(node) + "-faults"), world_.clients.commands));
+}
+
+bool ScriptRun::has_own_fault_struck(const scenarios::Fault& fault) const {
+  return std::ranges::any_of(nodes_, [&](const auto& one) {
+    const auto own = one.second.own_faults.find(fault.id);
+    return own != one.second.own_faults.end() && own->second.has_struck();
+  });
+}
+
+bool ScriptRun::is_curing() const {
+  return std::ranges::any_of(
+      nodes_, [](const auto& one) { return one.second.has_own_fault() || one.second.restarts_at; });
+}
+
+}  // namespace plumbline::harness

@@ -1,0 +1,186 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "real/harness/hosts/own_fault.h"
+#include "real/harness/server/client_process.h"
+#include "real/harness/server/script_observer.h"
+#include "real/harness/server/script_verdict.h"
+
+namespace plumbline::harness {
+
+// What a real or a simulated cluster gives to the run of its script. All of it outlives the run.
+struct ScriptWorld {
+  scenarios::Cluster& cluster;
+  const scenarios::Scenario& scenario;
+  scenarios::Recorder& recorder;
+  ScriptObserver& script;
+  ScriptClients& clients;
+  const std::vector<scenarios::Server>& servers;
+  const std::vector<scenarios::ClientSlot>& slots;
+  const std::vector<scenarios::FaultPeriod>& periods;
+  std::string folder;  // of the logs
+  Duration start_within;
+  std::function<void()> start_clients;
+  std::function<void()> finish_clients;
+  // Whether a fault has changed or cut a file of the node.
+  std::function<bool(NodeId)> is_damaged;
+  // Whether the fault of this period has reached the server. It is asked only for the evidence
+  // that the run cannot see itself: packets, clocks, reads and complaints.
+  std::function<bool(std::size_t period)> has_evidence;
+  // Null unless the clients are those of a store, whose own checks then give the verdict.
+  const scenarios::Observer* store = nullptr;
+};
+
+// One run of a server's script, for `sim` and `real` alike. It leads through the phases, acts as
+// the nodes' service manager, and gives the verdict. The world runs the processes, reports what
+// they do through the functions note_*(), and calls step().
+//
+// Invariants: the phase only advances, and the first failure ends the run. A server that has ended
+// either has a cause for that, or is that failure.
+class ScriptRun {
+ public:
+  // In kRecovery the faults are healed. In kEnding the clients know that, and finish.
+  enum class Phase { kStart, kPreflight, kFaults, kRecovery, kEnding };
+  enum class Place { kData, kDisk, kElsewhere };  // kDisk: on the host's disk, outside of $DATA
+
+  explicit ScriptRun(ScriptWorld world);
+
+  // -- script_phases.cc
+  // Without this, the run stays in kStart. The nemesis outlives the last call of any function.
+  void lead(scenarios::Nemesis& nemesis) { nemesis_ = &nemesis; }
+  // Call it at least every 50 ms.
+  void step();
+  Phase phase() const { return phase_; }
+  // When that phase has begun.
+  std::optional<TrueTime> began(Phase phase) const;
+  // For Cluster::is_ready_for().
+  bool may_begin(const scenarios::Fault& fault) const;
+  // After the faults: whether each node serves that has to.
+  bool has_recovered() const;
+  bool has_finished() const;
+  // A failure, or the end of the time for the final phase.
+  bool must_stop() const;
+  const std::optional<programs::Failure>& failure() const { return failure_; }
+  // The text of a failure that the user has to correct, and that is no verdict about the server.
+  std::optional<std::string> mistake() const;
+  // The world calls it once, while the nodes are as the run has left them.
+  void stop();
+
+  // -- script_nodes.cc
+  bool may_start(NodeId node) const;
+  // Before each start but the first.
+  void note_restart(NodeId node);
+  // The server has ended, but not by a kill. `was_asked`: after SIGTERM. `log` is its output.
+  void note_exit(NodeId node, ProcessEnd end, bool was_asked, std::string_view log);
+  void note_disk_errors(NodeId node, bool has_errors);
+  // The node soon restarts, because many servers read their files only at their start.
+  void note_damage(NodeId node);
+  void note_mistake(NodeId node, scenarios::FaultKind kind);
+  void note_end_of_mistake(NodeId node, bool is_undone);
+  // A start writes settings and logs, so only later writes show where a server keeps its data.
+  bool counts_writes_of(NodeId node) const;
+  // REQUIRES: counts_writes_of() held at the time of the write.
+  void note_write(NodeId node, Place place, const std::string& path = "");
+  bool has_any_written() const;
+  void set_own_fault(const scenarios::Fault& fault, NodeId node, bool begins);
+  bool has_own_fault_struck(const scenarios::Fault& fault) const;
+  // Whether the undoing of a fault is still under way.
+  bool is_curing() const;
+  // The nodes that need not serve, because they have ended or refuse their clients after damage.
+  std::set<NodeId> lost_nodes() const;
+  // Whether no node with damaged files refuses its clients at the moment.
+  bool do_damaged_nodes_serve() const;
+
+  // -- script_verdict.cc
+  // The periods of the faults. Those have struck that are known to have reached the server.
+  std::vector<scenarios::FaultPeriod> evident_periods() const;
+  // What keeps the run from finishing, the most telling first.
+  std::vector<scenarios::Stall> stalls() const;
+  // Why faults that were made have tested nothing.
+  std::optional<std::string> doubt() const;
+  // REQUIRES of the following: stop().
+  // Runs the script's check, if it has one, with its files in `folder`. `run` waits for a command.
+  using RunToEnd = std::function<Result<ProcessEnd>(const ChildOptions&)>;
+  std::vector<checker::Report> run_own_check(const Result<std::string>& folder,
+                                             const RunToEnd& run) const;
+  // Adds the checks, the verdict and the cautions to a result that has its history and tallies.
+  // REQUIRES: the clients are those of the script.
+  void judge(const checker::CheckOptions& options, std::vector<checker::Report> own_reports,
+             bool is_interrupted, scenarios::RunResult& result) const;
+  // Those that also hold with the clients of a store.
+  std::vector<std::string> cautions_about_nodes(const scenarios::RunResult& result) const;
+
+ private:
+  struct NodeState {
+    TrueTime started = {};
+    // These are about the process of that start.
+    bool was_ready = false;
+    bool had_disk_errors = false;
+    std::optional<std::string> exit = {};  // how it has ended
+    std::optional<TrueTime> restarts_at = {};
+
+    bool has_disk_errors = false;
+    bool had_mistake = false;                          // at any time
+    std::optional<scenarios::FaultKind> mistake = {};  // the latest, unless it was undone
+    bool is_mistake_open = false;                      // the operator may still undo it
+    bool may_refuse = false;
+    std::set<Place> written = {};
+    std::map<std::uint32_t, OwnFault> own_faults = {};
+
+    bool has_own_fault() const;
+  };
+
+  const ServerFile& file() const { return script_.file(); }
+  TrueTime now() const { return world_.cluster.now(); }
+  Duration quiet_time() const { return milliseconds(world_.scenario.quiet_ms); }
+  // For so long after the last fault, a damaged node may be busy with its repair.
+  Duration repair_time() const { return quiet_time() / 3; }
+  std::string log_of(const std::string& name) const { return world_.folder + "/" + name + ".log"; }
+  void fail(programs::Failure failure);
+
+  void enter(Phase phase);
+  void follow_start();
+  void follow_preflight();
+  void follow_faults();
+  void follow_ending();
+
+  void supervise(NodeId node, NodeState& state);
+  bool is_damaged(NodeId node) const;
+  bool refuses_clients(NodeId node) const;
+
+  bool has_written_for(const scenarios::Fault& fault) const;
+  bool had_fault_of_disk() const;
+  std::string describe_writes_elsewhere() const;
+  std::optional<scenarios::Violation> find_standstill() const;
+  std::optional<std::string> find_untested(const scenarios::RunResult& result) const;
+  std::vector<std::string> list_cautions(const checker::CheckOptions& options,
+                                         const scenarios::RunResult& result) const;
+
+  const ScriptWorld world_;
+  ScriptObserver& script_ = world_.script;
+  scenarios::Stages& stages_ = world_.recorder.stages();
+  scenarios::Nemesis* nemesis_ = nullptr;
+  std::map<NodeId, NodeState> nodes_;
+  Phase phase_ = Phase::kStart;
+  std::map<Phase, TrueTime> began_;
+  bool were_faults_done_ = false;       // at the last step
+  std::optional<TrueTime> idle_since_;  // when all clients had used up their operations
+  std::map<std::string, NodeId> writers_elsewhere_;  // by path
+  std::optional<programs::Failure> failure_;
+  // Set by stop().
+  bool is_stopped_ = false;
+  bool has_finished_in_time_ = false;
+  std::optional<scenarios::Violation> standstill_;
+};
+
+// The text of a failure before the first fault. The logs are in `folder`.
+std::string explain_early_failure(const programs::Failure& failure, const std::string& folder);
+
+}  // namespace plumbline::harness

@@ -239,7 +239,7 @@ void RealJob::print(const RunResult& result, const harness::RealRun& run) const 
   print_text("%s\n", real_tables(result, run.leader_changes(), run.time_of_faults(),
                                  arguments_.server_run.rate.value_or(0))
                          .c_str());
-  for (const std::string& remark : run.remarks()) print_text("note: %s\n", remark.c_str());
+  for (const std::string& caution : result.cautions) print_text("note: %s\n", caution.c_str());
   const std::string idle = settings_without_effect(request_.scenario, setup_);
   if (!idle.empty()) print_text("note: only the simulator obeys %s\n", idle.c_str());
   print_text("run: %s\n", directory_.c_str());

@@ -112,6 +112,7 @@ harness::ProcessClusterOptions RealSetup::cluster_options(scenarios::System& sys
   if (server_file) {
     system = harness::server_system(*server_file, options.directory);
     options.declared = server_file->declared();
+    options.script_folder = fs::path(server_file->path()).parent_path();
     system.check.level = level;
     system.check.params.durable = !may_lose_writes;
   }

@@ -62,12 +62,12 @@ for _ in rounds():
 
     def test_a_host_is_like_a_machine(self):
         log = self.notice("""import tempfile
-print(socket.gethostname(), socket.gethostbyname("n2"), tempfile.gettempdir().split("/")[-1],
+print(socket.gethostname(), socket.gethostbyname("n2"), tempfile.gettempdir()[-6:],
       os.readlink("/proc/self") == str(os.getpid()),
       sorted(os.listdir("/sys/class/net")) == sorted(name for _, name in socket.if_nameindex()))
 for _ in rounds(): pass
 """, 1, [], nodes=2)
-        self.assertEqual(log, "n1 192.0.2.2 n1-tmp True True\n")
+        self.assertEqual(log, "n1 192.0.2.2 n1/tmp True True\n")
 
     def test_a_node_may_halt_on_a_full_disk_and_starts_again(self):
         log = self.notice("print('starts')\nfile = open('file', 'ab', 0)\n"

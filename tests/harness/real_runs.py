@@ -32,6 +32,18 @@ def write_scenario(place, seconds, faults, quiet_ms=QUIET_MS, **more):
     return "s.json"
 
 
+def write_toy(place, more="", **edits):
+    """The toy server with further lines in its script. `edits` replace texts in its files."""
+    shutil.copytree(TOY, place.path, dirs_exist_ok=True)
+    for stem, (old, new) in edits.items():
+        text = (TOY / f"{stem}.py").read_text("utf-8")
+        assert old in text, old
+        (place.path / f"{stem}.py").write_text(text.replace(old, new), "utf-8")
+    with open(place.path / "server.sh", "a", encoding="utf-8") as script:
+        script.write(more + "\n")
+    return "--server=server.sh"
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.place = self.enterContext(Place())
@@ -44,15 +56,7 @@ class Case(unittest.TestCase):
         return result.stdout + result.stderr
 
     def toy(self, more="", **edits):
-        """The toy server with further lines in its script. `edits` replace texts in its files."""
-        shutil.copytree(TOY, self.place.path, dirs_exist_ok=True)
-        for stem, (old, new) in edits.items():
-            text = (TOY / f"{stem}.py").read_text("utf-8")
-            self.assertIn(old, text)
-            (self.place.path / f"{stem}.py").write_text(text.replace(old, new), "utf-8")
-        with open(self.place.path / "server.sh", "a", encoding="utf-8") as script:
-            script.write(more + "\n")
-        return "--server=server.sh"
+        return write_toy(self.place, more, **edits)
 
     def read(self, name):
         return "".join(file.read_text("utf-8", "replace")

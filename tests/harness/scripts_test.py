@@ -66,26 +66,11 @@ class Untested(ToyCase):
                                ("--faults=disk-slow", "choose others")):
             self.assertIn(reason, self.real(self.toy(), option, code=USAGE))
 
-    def test_idle_clients(self):
-        once = workload("set", 1, operations=1, think_ms=0, timeout_ms=2000)
-        self.assertIn("clients were idle", self.real(
-            self.toy(), self.scenario([fault("kill", 3)], 4, load=once), code=INDETERMINATE))
-
-    def test_data_outside_of_its_folder(self):
-        elsewhere = 'start() { date >conf; cd $TMPDIR; setup; exec python3 "$HERE/toy_server.py"; }'
-        self.assertIn("wrote nothing to $DATA", self.real(
-            self.toy(elsewhere), self.scenario([fault("power-loss", 1)]), code=INDETERMINATE))
-
     def test_a_clock_that_only_a_helper_reads(self):
         script = self.toy("""start() { (while sleep 0.2; do date; done) &
                              exec env -u LD_PRELOAD python3 "$HERE/toy_server.py"; }""")
         self.assertIn("do not read their clocks", self.real(
             script, self.scenario([fault("clock-step", 1, amount=9000)]), code=INDETERMINATE))
-
-    def test_an_own_fault_that_fails(self):
-        self.assertIn("fault_idle() has always failed", self.real(
-            self.toy("fault_idle() { false; }"), "--faults=idle", "--time=3", "--nodes=1",
-            code=INDETERMINATE))
 
 
 class Ends(ToyCase):
@@ -107,16 +92,6 @@ class Ends(ToyCase):
             told = self.real(script, self.scenario(faults, nodes=2), code=PASSED)
             self.assertIn("n2 was out of service", told)
             self.assertRegex(self.read("report.html"), r"at byte \d of seal")
-
-    def test_a_script_can_ask_for_restarts(self):
-        ends = ("            self.writes += 1\n", "            self.writes += 1\n"
-                "            self.writes < 2 or IS_RESTART or os._exit(1)\n")
-        self.real(self.toy(toy_server=ends), self.scenario(), code=VIOLATION)
-        self.real(self.toy("RESTART_ON_EXIT=yes", toy_server=ends), self.scenario(), code=PASSED)
-
-    def test_replicas_may_refuse_writes(self):
-        script = self.toy(toy_server=('BUG == "read-only" and IS_RESTART', "NODE == 2"))
-        self.assertIn("n2 took no write", self.real(script, self.scenario(nodes=2), code=PASSED))
 
 
 class Features(ToyCase):

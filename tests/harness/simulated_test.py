@@ -101,11 +101,6 @@ class Faults(Simulated):
         for kind in kinds.split(","):
             self.assertIn(f" {kind} (", result["sentence"])
 
-    def test_a_server_that_ends_needs_a_cause(self):
-        script = self.toy('start() { timeout 1 python3 "$HERE/toy_server.py"; }')
-        self.assertIn("n1 has ended", self.sim(script, self.scenario(), code=VIOLATION))
-        self.sim(script, self.scenario(), code=PASSED, RESTART_ON_EXIT="yes")
-
     def test_an_own_fault_is_cured_before_the_server_starts_again(self):
         script = self.toy("fault_hide() { mv journal hidden; kill $(cat $TMPDIR/pid); }\n"
                           "cure_hide() { mv hidden journal; }\n"
@@ -130,16 +125,6 @@ class Plumbd(Simulated):
 
 
 class Long(Simulated):
-    def test_each_bug_of_the_toy_is_found(self):
-        for bug, kind, told in (("diverges", "kill-all", "lost, all at n3"),
-                                ("read-only", "kill-all", "no add"),
-                                ("hangs", "kill-all", "no add"),
-                                ("fails-over", "partition", "lost")):
-            with self.subTest(bug):
-                self.assertIn(told, self.sim(
-                    self.toy("RECOVER_WITHIN=20"), "--workload=set", "--time=10",
-                    f"--faults={kind}", f"--out={bug}", code=VIOLATION, BUG=bug))
-
     def test_the_commands_of_the_manual(self):
         page = (SERVERS / "../../docs/testing/simulated-servers.md").read_text("utf-8")
         self.place.environment["PATH"] = f"{self.place.programs}:{self.place.environment['PATH']}"

@@ -3,10 +3,8 @@
 
 #include <algorithm>
 
-#include "nodes/base/for_terminal.h"
 #include "real/inputs/inputs.h"
 #include "scenarios/explore/temporary_folder.h"
-#include "scenarios/run/run_directory.h"
 #include "scenarios/servers/server_cluster.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "sim/simulated_code.h"
@@ -58,7 +56,8 @@ void ServerCluster::judge_by_script(RunResult& result) const {
   if (!program.levels.empty()) options.level = program.levels.front();
   options.params.durable = !program.server->may_lose_writes && !file().declared().may_lose_writes;
   const scenarios::TemporaryFolder folder;
-  const auto run = [](const harness::ChildOptions& command) -> Result<harness::ProcessEnd> {
+  const auto run = [this](harness::ChildOptions command) -> Result<harness::ProcessEnd> {
+    for (std::string& word : command.arguments) word = server_->hosts.view.with_real_paths(word);
     const auto child = harness::ChildProcess::start(command);
     if (!child) return child.error();
     return (*child)->wait();

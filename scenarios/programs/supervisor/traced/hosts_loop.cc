@@ -18,6 +18,11 @@ namespace {
 constexpr std::chrono::seconds kHangAfter(20);
 constexpr unsigned kStepsOnOneCore = 256;
 
+real::FolderView view_in(const Note& open) {
+  const std::vector<std::string> paths = split_list(open.text);
+  return paths.empty() ? real::FolderView() : real::FolderView{paths.at(0), paths.at(1)};
+}
+
 struct Incarnation {
   Incarnation(const Note& open, const Note& step, std::uint64_t seed, Children& children)
       : program(seed, children),
@@ -28,6 +33,7 @@ struct Incarnation {
     host.models.push_back(make_socket_model(host));
 
     host.models.push_back(make_file_model(host));
+    show_checkout(view_in(open));  // the host's own /tmp may have hidden it
   }
 
   Program program;
@@ -118,8 +124,7 @@ int serve_hosts(const Note& open) {
   std::signal(SIGPIPE, SIG_IGN);
   try {
     leave_machine(open.a);
-    if (const std::vector<std::string> view = split_list(open.text); !view.empty())
-      show_checkout({view.at(0), view.at(1)});
+    show_checkout(view_in(open));
     AllHosts hosts(open);
     send_notes(STDIN_FILENO, {process_note(ProcessVerb::kDone)});
     for (std::vector<Note> notes; !(notes = receive_notes(STDIN_FILENO)).empty();)

@@ -188,8 +188,9 @@ void leave_machine(std::int64_t servers) {
 }
 
 void show_checkout(const real::FolderView& view) {
-  // This works only in the folders that belong to the run, such as /tmp, and keeps them writable.
   std::error_code ignored;
+  if (!view.moves() || fs::equivalent(view.real, view.shown, ignored)) return;
+  // This works only in the folders that belong to the run, such as /tmp, and keeps them writable.
   fs::create_directories(view.shown, ignored);
   require(real::mount_view(view), "mount " + view.shown);
 }

@@ -14,7 +14,7 @@ namespace plumbline::programs::supervisor {
 bool enter_user_namespace();
 // Also mounts what all hosts share. Throws Stopped.
 void leave_machine(std::int64_t servers);
-// After that. Throws Stopped.
+// After that: mounts the view, unless it is there already. Throws Stopped.
 void show_checkout(const real::FolderView& view);
 
 // Keeps the namespaces for mounts, network and IPC in which it was constructed.

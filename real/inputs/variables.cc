@@ -20,6 +20,8 @@ std::vector<std::string> variables_of_shell() {
   std::vector<std::string> variables;
   for (char** one = environ; *one != nullptr; ++one) variables.emplace_back(*one);
   if (std::getenv("PATH") == nullptr) variables.emplace_back("PATH=/usr/local/bin:/usr/bin:/bin");
+  // Without it, runtimes look the user up, which takes other calls for each user.
+  if (std::getenv("HOME") == nullptr) variables.emplace_back("HOME=/nonexistent");
   std::ranges::sort(variables);
   return variables;
 }

@@ -14,7 +14,7 @@ inline std::string name_of_variable(const std::string& variable) {
   return variable.substr(0, variable.find('='));
 }
 
-// Those of this process, sorted. They always include a PATH.
+// Those of this process, sorted. They always include a PATH and a HOME.
 std::vector<std::string> variables_of_shell();
 // Both lists, sorted, with one variable for each name.
 std::vector<std::string> overridden(const std::vector<std::string>& variables,

@@ -129,7 +129,8 @@ class Cautions(Worlds):
 
 class Phases(Worlds):
     def test_a_kind_without_effect_comes_again_at_another_node(self):
-        self.check(Run(r"pass: .* 2 restarts; faults: power-loss \(1\)", [paced("power-loss", [2])], nodes=2))
+        self.check(Run(r"pass: .* 2 restarts; faults: power-loss \(1\)", [paced("power-loss", [2])],
+                       nodes=2))
 
     def test_idle_clients_test_nothing(self):
         self.check(Run("indeterminate: the clients were idle", [fault("kill", 3)], seconds=4,
@@ -193,7 +194,8 @@ class Long(Worlds):
     def test_a_damaged_node_may_refuse_in_any_way(self):
         passes = {"verdict": "pass: .*final reads at n1;", "cautions": GONE, "nodes": 2}
         never_ready = checks_seal(REFUSES)
-        never_ready["script"] += f'start() {{ grep -qx good seal || exec sleep 9999; {SERVE}; }}'
+        never_ready["script"] += ("start() { grep -qx good seal || exec sleep 9999\n"
+                                  f"  export SEAL=good; {SERVE}; }}")
         self.check(Run(faults=[CUT], **passes, **checks_seal("threading.Event().wait()")),
                    Run(faults=[CUT], **passes, **checks_seal("os._exit(1)")),
                    Run(faults=[CUT, paced("kill", at=1.5)], **passes, **never_ready),
@@ -245,8 +247,13 @@ class Long(Worlds):
             return f"start() {{ date >conf; mkdir -p {folder}; cd {folder}; setup; {SERVE}; }}"
         self.check(Run(r"indeterminate: .*wrote nothing to \$DATA.*/shared/journal",
                        [paced("power-loss")], script=start("/run/plumbline-hosts/shared")),
-                   Run("indeterminate: no fault of kind emptied", [paced("emptied")],
-                       script=start("$TMPDIR")))
+                   Run("indeterminate: no fault of kind missing-file",
+                       [paced("missing-file", amount=0)],
+                       script="FILES_TO_DAMAGE=conf\n" + start("$TMPDIR")))
+
+    def test_an_emptied_disk_has_no_temporary_files(self):
+        self.check(Run("violation: .* lost", [paced("emptied")], quiet_ms=SHORT_MS,
+                       **keeps_data_in(f"/tmp/plumbline-toy-{os.getpid()}", "none")))
 
     def test_temporary_folders_work_after_a_loss_of_power_on_a_full_disk(self):
         faults = [paced("disk-full", at=0, lasts=3, amount=0), fault("power-loss", 1)]

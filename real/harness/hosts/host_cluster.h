@@ -105,6 +105,7 @@ class HostCluster final : public ProcessCluster {
   void apply_links();
   void allow_halts(NodeId node);
   void watch_calm();
+  void empty_other_folders(NodeId node);
   void pass_on_orderly_ends();
   void check(const Status& done);
   void aside(const std::function<Status()>& work) { check(while_clients_run(work)); }

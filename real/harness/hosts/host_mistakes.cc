@@ -5,6 +5,7 @@
 
 #include "real/harness/hosts/data_files.h"
 #include "real/harness/hosts/host_cluster.h"
+#include "real/harness/hosts/host_folders.h"
 #include "real/harness/server/script_run.h"
 #include "scenarios/spec/fault_kinds.h"
 
@@ -63,12 +64,24 @@ bool HostCluster::copy_disk(const Fault& fault, NodeId node) {
   return true;
 }
 
+// The server of a script may keep data anywhere on its disk.
+void HostCluster::empty_other_folders(NodeId node) {
+  Host& host = hosts_.at(node);
+  aside([&] {
+    Status done = unmount_own_state(*host.namespaces, options().declared.host_folders);
+    if (done) done = run_script("rm -rf " + host_changes(node) + " " + host_tmpdir(node));
+    return done ? mount_state(node) : done;
+  });
+  host.stray_writes.watch(host.namespaces->holder());
+}
+
 void HostCluster::make_mistake(const Fault& fault, NodeId node) {
   clear_host(node);
   look_for_data(node);
   if (script_run() != nullptr) script_run()->note_mistake(node, fault.kind);
   const Key which = Key("nemesis.missing_file").with(fault.id).with(node).with(mistakes_++);
   aside([&, draw = random().bits(which)] { return exposed_files(node).make_mistake(fault, draw); });
+  if (script() != nullptr && fault.kind == FaultKind::kEmptied) empty_other_folders(node);
   hosts_.at(node).has_mistake =
       fault.kind == FaultKind::kMissingFile || fault.kind == FaultKind::kSiblingDisk;
   allow_halts(node);

@@ -42,9 +42,7 @@ std::string missing_evidence(scenarios::FaultKind kind) {
     case kClockRead:
       return head + ", because its node read no clock meanwhile; raise --fault-length";
     case kWrittenData:
-      return head +
-             "; it needs a calm cluster, and a node that writes to $DATA or HOST_FOLDERS; raise "
-             "--time";
+      return head + "; it needs a calm cluster, and a node that writes to $DATA; raise --time";
     case kDamageRead:
       return head +
              ", because no damaged file was read; set FILES_TO_DAMAGE to the files with its data";
@@ -271,14 +269,16 @@ std::vector<std::string> cautions_about_ending(const scenarios::Stages& stages,
 
 // ---- what was tested ----
 
-// An operator's mistake touches only $DATA, but a loss of power the whole disk.
+// A loss of power and `emptied` reach the whole disk, but the other mistakes only $DATA.
 bool ScriptRun::has_written_for(const scenarios::Fault& fault) const {
   const bool is_mistake = family_of(fault.kind) == scenarios::FaultFamily::kOperator;
   return std::ranges::any_of(nodes_, [&](const auto& one) {
     const auto& [node, state] = one;
     if (!fault.nodes.empty() && std::ranges::count(fault.nodes, node.value) == 0) return false;
-    return is_mistake ? state.had_mistake && state.written.contains(Place::kData)
-                      : !state.written.empty();
+    if (is_mistake && !state.had_mistake) return false;
+    return is_mistake && fault.kind != scenarios::FaultKind::kEmptied
+               ? state.written.contains(Place::kData)
+               : !state.written.empty();
   });
 }
 

@@ -43,7 +43,8 @@ class Faults(OneLine):
         self.assertRegex(told, r"(?s)raise FAILOVER_WITHIN.*pass: .* no failover.*faults: pause")
 
     def test_a_damaged_file_is_read_after_a_restart(self):
-        script = self.toy(QUICK, toy_server=(
+        # A damaged node has a third of RECOVER_WITHIN for its start.
+        script = self.toy("FAILOVER_WITHIN=0", toy_server=(
             "            apply(self.data, *json.loads(record))",
             "            with contextlib.suppress(Exception):\n"
             "                apply(self.data, *json.loads(record))"))

@@ -152,9 +152,12 @@ class Phases(Worlds):
 def checks_seal(reaction):
     """A toy whose requests first meet `reaction` if its file `seal` is damaged or missing."""
     head = "    def answer(self, request: list) -> str:\n"
-    return {"script": "FILES_TO_DAMAGE=seal\nsetup() { touch journal; echo good >seal; }\n"
-                      f'start() {{ export SEAL="$(cat seal)"; {SERVE}; }}\n',
-            "edits": {"toy_server": (head, f"{head}        if os.environ['SEAL'] != 'good':\n"
+    # A simulated bit may flip anywhere in a sector, so the file fills one.
+    return {"script": "FILES_TO_DAMAGE=seal\nsetup() { touch journal; printf %512s x >seal; }\n"
+                      "is_whole() { printf %512s x | cmp -s - seal; }\n"
+                      f"start() {{ ! is_whole || export SEAL=good; {SERVE}; }}\n",
+            "edits": {"toy_server": (head, f"{head}        print(file=open('requests', 'a'))\n"
+                                           "        if 'SEAL' not in os.environ:\n"
                                            f"            {reaction}\n")},
             "quiet_ms": 30_000}
 
@@ -194,7 +197,7 @@ class Long(Worlds):
     def test_a_damaged_node_may_refuse_in_any_way(self):
         passes = {"verdict": "pass: .*final reads at n1;", "cautions": GONE, "nodes": 2}
         never_ready = checks_seal(REFUSES)
-        never_ready["script"] += ("start() { grep -qx good seal || exec sleep 9999\n"
+        never_ready["script"] += ("start() { is_whole || exec sleep 9999\n"
                                   f"  export SEAL=good; {SERVE}; }}")
         self.check(Run(faults=[CUT], **passes, **checks_seal("threading.Event().wait()")),
                    Run(faults=[CUT], **passes, **checks_seal("os._exit(1)")),

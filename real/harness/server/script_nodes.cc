@@ -25,9 +25,11 @@ void ScriptRun::supervise(NodeId node, NodeState& state) {
   scenarios::Cluster& cluster = world_.cluster;
   for (auto& [id, fault] : state.own_faults) fault.follow(now());
   state.was_ready = state.was_ready || script_.is_ready(node);
-  const TrueTime since = std::max(calm_since(world_.periods), state.started);
-  state.may_refuse = is_damaged(node) &&
-                     (state.may_refuse || (since < now() - repair_time() && refuses_clients(node)));
+  // A node that serves again before the final phase has repaired itself, and is awaited there.
+  const bool has_waited = state.may_refuse || std::max(calm_since(world_.periods), state.started) <
+                                                  now() - repair_time();
+  const bool is_settled = state.may_refuse && phase_ > Phase::kFaults;
+  state.may_refuse = is_damaged(node) && has_waited && (is_settled || refuses_clients(node));
   const bool has_halted = cluster.has_halted(node);
   if (state.restarts_at && *state.restarts_at <= now()) {
     state.restarts_at.reset();

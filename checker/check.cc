@@ -24,11 +24,14 @@
 #include "checker/linear/valid_order.h"
 #include "checker/linear/value_numbers.h"
 #include "checker/lost_write.h"
+#include "checker/maelstrom/rules.h"
 #include "checker/model_stepper.h"
 #include "checker/mvcc/mvcc.h"
 #include "checker/mvcc/valid_order.h"
 #include "checker/namespaces/checks.h"
+#include "checker/option_words.h"
 #include "checker/own_checks.h"
+#include "checker/proofs.h"
 #include "checker/sessions/sessions.h"
 #include "checker/subject.h"
 #include "checker/txn/txn.h"
@@ -91,6 +94,7 @@ GuaranteeOptions guarantee_options(const CheckOptions& check) {
   }
   options.allow_negative = params.negative_allowed;
   if (params.initial && params.initial->is_int()) options.initial = params.initial->number();
+  options.initial_value = params.initial.value_or(Value());
   return options;
 }
 
@@ -143,6 +147,7 @@ class LinearCheck {
         subject_(subject),
         options_{{.initial = options.params.initial.value_or(Value()), .own = subject.own},
                  options.step_budget},
+        guarantee_options_(guarantee_options(options)),
         requests_(requests_of(history)) {
     if (!subject.has_caches) return;
     std::erase_if(requests_, [&](const Request& request) {
@@ -169,9 +174,14 @@ class LinearCheck {
       add_data();
       return;
     }
+    // A replay begins with absent keys.
+    if (!options_.model.initial.is_nil()) {
+      add_data();
+      return result_.add(check_revisions(requests_));
+    }
     Report replay = check_replay(requests_, {.sequences = subject_.linear->sequences});
     // A replay that succeeds is a proof.
-    if (replay.verdict == Verdict::kValid && options_.model.initial.is_nil()) {
+    if (replay.verdict == Verdict::kValid) {
       const std::uint64_t steps = replay.steps;
       replay.property = "linearizability";
       result_.add(std::move(replay));
@@ -257,9 +267,10 @@ class LinearCheck {
 
   void add_possibilities(Report& report) {
     // What the witness excludes, the whole excludes; of a short history the rest is looked at, too.
-    Possibilities possible = history_.operations.size() <= kShort
-                                 ? still_possible(history_)
-                                 : still_possible(sub_history(history_, report.witness).history);
+    Possibilities possible =
+        history_.operations.size() <= kShort
+            ? still_possible(history_, guarantee_options_)
+            : still_possible(sub_history(history_, report.witness).history, guarantee_options_);
     report.ruled_out = {std::string(kLinearizable)};
     // A value without a writer is wrong wherever it stands in an order.
     if (report.topic == "garbage-read" || report.topic == "failed-effect") {
@@ -277,7 +288,7 @@ class LinearCheck {
     const bool telling = subject_.linear->sequences ||
                          any([](const Operation& op) { return op.outcome == Outcome::kFail; });
     const std::vector<KeyTokens> keys =
-        telling ? tokens_by_key(requests_) : std::vector<KeyTokens>();
+        telling ? tokens_by_key(requests_, options_.model.initial) : std::vector<KeyTokens>();
     // A check that has nothing to look at is not listed as passed.
     if (telling) result_.add(check_at_most_once(keys));
     result_.add(check_failed_leaves_no_trace(keys));
@@ -294,7 +305,7 @@ class LinearCheck {
     for (const GuaranteeInfo& guarantee : guarantees()) {
       const bool says_something = guarantee.name != kByRevision || any_revision();
       if (guarantee.of_sessions && says_something && applies(guarantee, history_)) {
-        result_.add(guarantee.run(history_, {}));
+        result_.add(guarantee.run(history_, guarantee_options_));
       }
     }
   }
@@ -303,6 +314,7 @@ class LinearCheck {
   const History& history_;
   const Subject& subject_;
   LinearOptions options_;
+  GuaranteeOptions guarantee_options_;
   std::vector<Request> requests_;
 };
 
@@ -377,9 +389,9 @@ void add_copies(CheckResult& result, const History& history, const CheckOptions&
   }
   CheckResult rest = run_checks(of_clients, options);
   result.model = rest.model;
-  result.add(check_no_resurrection(history, {}));
+  result.add(check_no_resurrection(history, guarantee_options(options)));
   result.add(std::move(rest.reports));
-  result.add(check_copies(history, {}));
+  result.add(check_copies(history, guarantee_options(options)));
 }
 
 // The checks of transactions and of guarantees leave out the operations of other functions.
@@ -403,7 +415,7 @@ void withdraw_pass(CheckResult& result, const std::string& why) {
 
 // Returns whether the final reads show a loss or a difference.
 bool add_ending(CheckResult& result, const History& history, const Params& params) {
-  const Ending ending = judge_ending(history, result.model);
+  const Ending ending = judge_ending(history, result.model, params.initial.value_or(Value()));
   if (!ending.was_read) return false;
   const bool is_wrong = ending.loss || ending.difference;
   // Other checks know only one copy, and so take a server that lags for a loss.
@@ -421,10 +433,52 @@ bool add_ending(CheckResult& result, const History& history, const Params& param
 
 void add_own_checks(CheckResult& result, const History& history, CheckOptions options) {
   const std::vector<OwnCheck> checks = std::exchange(options.own_checks, {});
-  if (options.own_model || !options.model.empty() || !options.level.empty()) {
-    result = check_history(history, options);
+  if (options.own_model || !options.model.empty() || !options.level.empty() ||
+      !options.workload.empty()) {
+    result = judge_without_proofs(history, options);
   }
   for (const OwnCheck& check : checks) result.add(run_own_check(check, history));
+}
+
+void add_workload(CheckResult& result, const History& history, const CheckOptions& options) {
+  const auto workload = find_workload(options.workload);
+  if (!workload)
+    return result.add(
+        cannot_judge("judgeable", "not judged because of an " + workload.problem().reason));
+  CheckResult judged = judge_workload(history, *workload.value(), options);
+  result.model = judged.model;
+  result.cautions = std::move(judged.cautions);
+  result.add(std::move(judged.reports));
+}
+
+void add_subject(CheckResult& result, const History& history, const Subject& subject,
+                 const CheckOptions& options) {
+  result.model = subject.model;
+  switch (subject.family) {
+    case Subject::Family::kLinear:
+      LinearCheck(result, history, subject, options).run();
+      if (subject.has_caches) add_caches(result, history, options);
+      break;
+    case Subject::Family::kNamespaces: add_namespaces(result, history, options); break;
+    case Subject::Family::kTransactions:
+      result.add(check_transactions(history, txn_options(subject, options)));
+      break;
+    case Subject::Family::kMvcc: add_store(result, history, mvcc_options(options)); break;
+    case Subject::Family::kGuarantee:
+      if (const ModelInfo* model = model_for(history);
+          subject.guarantee->of_sessions && model != nullptr) {
+        add_unwritten(result, requests_of(history), *model,
+                      {{.initial = options.params.initial.value_or(Value())}, 0});
+      }
+      result.add(subject.guarantee->run(history, guarantee_options(options)));
+      break;
+  }
+  if (history.meta.completions_only) add_lack_of_times(result, subject);
+  if (result.verdict == Verdict::kValid && !has_answer_for(subject, history)) {
+    withdraw_pass(result, "no operation was answered that " + subject.level + " is about");
+  }
+  if (!add_ending(result, history, options.params))
+    name_lost_write(result, history, subject, options);
 }
 
 CheckResult run_checks(const History& history, const CheckOptions& options) {
@@ -446,6 +500,10 @@ CheckResult run_checks(const History& history, const CheckOptions& options) {
     add_own_checks(result, history, options);
     return result;
   }
+  if (!options.workload.empty()) {
+    add_workload(result, history, options);
+    return result;
+  }
   const bool names_guarantee = guarantee_named(options.model) || guarantee_named(options.level);
   if (!names_guarantee && std::ranges::any_of(history.operations, lists_copies)) {
     add_copies(result, history, options);
@@ -459,32 +517,7 @@ CheckResult run_checks(const History& history, const CheckOptions& options) {
   if (options.params.excerpt && allows_excerpts(subject.value())) {
     return check_excerpt(history, options);
   }
-  result.model = subject.value().model;
-  switch (subject.value().family) {
-    case Subject::Family::kLinear:
-      LinearCheck(result, history, subject.value(), options).run();
-      if (subject.value().has_caches) add_caches(result, history, options);
-      break;
-    case Subject::Family::kNamespaces: add_namespaces(result, history, options); break;
-    case Subject::Family::kTransactions:
-      result.add(check_transactions(history, txn_options(subject.value(), options)));
-      break;
-    case Subject::Family::kMvcc: add_store(result, history, mvcc_options(options)); break;
-    case Subject::Family::kGuarantee:
-      if (const ModelInfo* model = model_for(history);
-          subject.value().guarantee->of_sessions && model != nullptr) {
-        add_unwritten(result, requests_of(history), *model,
-                      {{.initial = options.params.initial.value_or(Value())}, 0});
-      }
-      result.add(subject.value().guarantee->run(history, guarantee_options(options)));
-      break;
-  }
-  if (history.meta.completions_only) add_lack_of_times(result, subject.value());
-  if (result.verdict == Verdict::kValid && !has_answer_for(subject.value(), history)) {
-    withdraw_pass(result, "no operation was answered that " + subject.value().level + " is about");
-  }
-  if (!add_ending(result, history, options.params))
-    name_lost_write(result, history, subject.value(), options);
+  add_subject(result, history, subject.value(), options);
   return result;
 }
 
@@ -499,7 +532,7 @@ bool has_succeeded(const Operation& op) {
 
 }  // namespace
 
-CheckResult check_history(const History& history, const CheckOptions& options) {
+CheckResult judge_without_proofs(const History& history, const CheckOptions& options) {
   CheckResult result = run_checks(history, options);
   std::stable_partition(result.reports.begin(), result.reports.end(),
                         [](const Report& report) { return report.property == kLostWrite; });
@@ -507,6 +540,22 @@ CheckResult check_history(const History& history, const CheckOptions& options) {
       std::ranges::none_of(history.operations, has_succeeded)) {
     withdraw_pass(result, "no operation was answered with success");
   }
+  return result;
+}
+
+CheckResult check_history(const History& history, const CheckOptions& options) {
+  const CheckOptions whole = with_facts_of_run(options);
+  CheckResult result = judge_without_proofs(history, whole);
+  // A history with a fault has no count of keys.
+  if (result.keys > 0) result.options = words_of_options(history, whole);
+  confirm_proofs(result, history, whole);
+  const Report* const leading = result.finding();
+  if (leading == nullptr) return result;
+  std::vector<Report>& reports = result.reports;
+  const auto at = reports.begin() + (leading - reports.data());
+  std::rotate(std::ranges::find_if(
+                  reports, [](const Report& one) { return one.verdict != Verdict::kValid; }),
+              at, at + 1);
   return result;
 }
 

@@ -36,11 +36,15 @@ struct CheckOptions {
   std::optional<OwnModel> own_model = {};
   // They run in any case. With them, no model is guessed: it needs `model`, `level` or `own_model`.
   std::vector<OwnCheck> own_checks = {};
+  // A workload of Maelstrom (history/workloads.h), whose rules then take the place of `model`.
+  // `level` may then list several levels of transactions, with commas between them.
+  std::string workload = {};
 };
 
 // The one entrance: runs every check that applies and merges what they say. A history that breaks
 // its invariants, that no model fits, or whose level does not belong to its model, is unknown, with
-// a sentence that says why.
+// a sentence that says why. The leading finding comes before all others, and each witness is
+// checked by itself (proofs.h).
 CheckResult check_history(const History& history, const CheckOptions& options = {});
 
 // Models of linearizability, of transactions, of an MVCC store, and the guarantees' workloads.

@@ -8,6 +8,7 @@
 
 #include "checker/earlier_writes.h"
 #include "checker/history/text.h"
+#include "checker/proofs.h"
 
 namespace plumbline::checker {
 namespace {
@@ -90,7 +91,7 @@ CheckResult check_excerpt(const History& history, CheckOptions options) {
   }
   options.params.excerpt = false;
   options.model = subject.model;
-  CheckResult result = check_history(whole, options);
+  CheckResult result = judge_without_proofs(whole, options);
   result.operations = history.operations.size();
   const bool times_out =
       std::ranges::count(history.operations, Outcome::kUnknown, &Operation::outcome) > 0;
@@ -118,6 +119,7 @@ bool may_be_excerpt(const History& history, const CheckOptions& options,
     return report.topic == "garbage-read" || report.topic == "unexpected-element" ||
            report.topic == "future-read" || report.topic == "release-without-acquire";
   };
+  if (!options.workload.empty()) return false;
   if (options.params.excerpt || std::ranges::none_of(result.reports, lacks_writer)) return false;
   const Result<Subject> subject = subject_of(history, options);
   const Value initial = options.params.initial.value_or(Value());

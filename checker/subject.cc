@@ -9,6 +9,7 @@
 #include "checker/history/names.h"
 #include "checker/level_fit.h"
 #include "checker/linear/own_model.h"
+#include "checker/maelstrom/rules.h"
 #include "checker/namespaces/checks.h"
 #include "checker/txn/txn.h"
 
@@ -130,6 +131,41 @@ Result<Subject> by_own_model(const OwnModel& model, std::string_view level) {
                  .own = &model};
 }
 
+Problem wrong_params(std::string reason) {
+  return {Problem::Kind::kMalformed, "--params", 0, std::move(reason)};
+}
+
+bool has_bounds_of_store(const Params& params) {
+  return params.catch_up || params.lease_bound || params.cache_bound || params.drift ||
+         !params.disturbed.empty();
+}
+
+Status check_workload_params(Params params) {
+  params.quiet_from = params.available_ppm = std::nullopt;
+  if (params == Params()) return Done{};
+  return wrong_params("a workload takes only quiet-from and available-ppm, not " + params.text() +
+                      "; leave out that or --workload");
+}
+
+Status check_workload_names(const CheckOptions& options) {
+  const auto workload = find_workload(options.workload);
+  if (!workload) return workload.problem();
+  const std::string name(workload.value()->name);
+  const auto problem = [](const char* option, std::string reason) {
+    return Problem{Problem::Kind::kMalformed, option, 0, std::move(reason)};
+  };
+  if (!options.model.empty())
+    return problem("--model", "the workload " + name + " has its own model; leave out one of both");
+  if (options.level.empty()) return Done{};
+  if (!workload.value()->has_transactions())
+    return problem("--level", "the workload " + name + " has no levels; leave out one of both");
+  for (const std::string& level : levels_in(options.level)) {
+    if (!among(level, checked_txn_levels()))
+      return problem("--level", unknown_name("level", level, checked_txn_levels()));
+  }
+  return Done{};
+}
+
 }  // namespace
 
 Result<Subject> subject_of(const History& history, const CheckOptions& options) {
@@ -138,6 +174,7 @@ Result<Subject> subject_of(const History& history, const CheckOptions& options) 
   const bool knows_own =
       (options.model.empty() ? history.meta.semantics : options.model) == "kafka";
   if (own != history.operations.end() && !(knows_own && options.level.empty())) {
+    if (own->name() == "echo") return cannot("echo has no model; pass --workload echo");
     return cannot("no built-in model knows the user's operation " + to_text(Value(own->name())) +
                   "; check it with a program that has an own model or check, or record it with a "
                   "built-in function");
@@ -198,6 +235,11 @@ bool needs_real_time(const Subject& subject) {
   return !among(subject.level, kTimeless);
 }
 
+bool needs_facts_of_run(const Subject& subject) {
+  return subject.family == Family::kMvcc || subject.family == Family::kNamespaces ||
+         subject.has_caches;
+}
+
 std::span<const std::string_view> known_models() {
   static const std::vector<std::string_view> kNames =
       joined(model_names(), guarantee_names(), namespaces::all_model_names(),
@@ -215,32 +257,37 @@ std::span<const std::string_view> known_levels() {
 }
 
 Status check_params(const History& history, const CheckOptions& options) {
+  if (!options.workload.empty()) return check_workload_params(options.params);
   const Result<Subject> subject = subject_of(history, options);
   if (!subject) return Done{};
   const Family family = subject.value().family;
   const std::string_view guarantee =
       family == Family::kGuarantee ? subject.value().guarantee->name : std::string_view();
   const bool begins = family == Family::kLinear || guarantee == "counter" ||
+                      guarantee == "no-resurrection" ||
+                      (family == Family::kGuarantee && subject.value().guarantee->of_sessions) ||
                       (family == Family::kTransactions && subject.value().model == kRwRegister);
   const Params& params = options.params;
   const std::string what(guarantee.empty() ? subject.value().model : guarantee);
   if (params.initial && !params.initial->is_nil() && !begins) {
-    return Problem{Problem::Kind::kMalformed, "--params", 0,
-                   "the check of " + what + " has no initial value; leave out init"};
+    return wrong_params("the check of " + what + " has no initial value; leave out init");
   }
   if (params.excerpt && !allows_excerpts(subject.value())) {
-    return Problem{Problem::Kind::kMalformed, "--params", 0,
-                   "the check of " + what + " needs the whole history; leave out excerpt" +
-                       (what == "counter" ? ", and give the first value as init" : "")};
+    return wrong_params("the check of " + what + " needs the whole history; leave out excerpt" +
+                        (what == "counter" ? ", and give the first value as init" : ""));
   }
   if ((params.total || params.accounts || params.negative_allowed) && guarantee != "bank") {
-    return Problem{Problem::Kind::kMalformed, "--params", 0,
-                   "total, accounts and negative describe a bank, and this is a check of " + what};
+    return wrong_params("total, accounts and negative describe a bank, and this is a check of " +
+                        what);
   }
+  if (params.available_ppm) return wrong_params("available-ppm needs --workload");
+  if ((params.quiet_from || has_bounds_of_store(params)) && !needs_facts_of_run(subject.value()))
+    return wrong_params("the check of " + what + " has no bounds on time; leave them out");
   return Done{};
 }
 
 Status check_names(const CheckOptions& options) {
+  if (!options.workload.empty()) return check_workload_names(options);
   const auto problem = [](std::string_view option, std::string_view what, std::string_view name,
                           std::span<const std::string_view> known) {
     return Problem{Problem::Kind::kMalformed, std::string(option), 0,

@@ -39,6 +39,9 @@ Result<Subject> subject_of(const History& history, const CheckOptions& options);
 // Whether the guarantee depends on when operations were called.
 bool needs_real_time(const Subject& subject);
 
+// Whether the checks depend on when the faults ended, or on the drift of clocks.
+bool needs_facts_of_run(const Subject& subject);
+
 inline constexpr std::string_view kLinearizable = "linearizable";
 inline constexpr std::string_view kSession = "session";
 

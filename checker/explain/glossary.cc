@@ -137,8 +137,10 @@ Result<std::string> explain_text(std::string_view topic) {
   }
   std::vector<std::string_view> known;
   for (const auto& [name, entry] : name_index().names) known.push_back(name);
-  return Problem{Problem::Kind::kMalformed, "explain", 0,
-                 unknown_name("topic", folded(topic), known)};
+  std::string reason = unknown_name("topic", folded(topic), known);
+  // There are too many to list them.
+  reason.resize(std::min(reason.size(), reason.rfind("; the known ones are ")));
+  return Problem{Problem::Kind::kMalformed, "explain", 0, reason};
 }
 
 std::string explain_entry(const GlossaryEntry& entry) { return text_of(entry); }

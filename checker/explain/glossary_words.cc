@@ -92,8 +92,8 @@ constexpr GlossaryEntry kWordEntries[] = {
      "", "linearizable, invocation, realtime-edge"},
     {kWord, "witness", "counterexample, core", "a few operations that suffice to prove a violation",
      "No order explains the answers of these operations, whatever the others did. The check makes "
-     "the witness as small as it can: without any one of its operations, the proof no longer "
-     "holds.",
+     "the witness as small as it can, and then judges it by itself. A report calls it a proof only "
+     "if it is refused again. Otherwise it only shows where the violation is.",
      "", "", "invalid, argument, sub-history"},
     {kWord, "argument", "proof", "the proof, line by line, so that a person can check it",
      "Lines with Let name the operations. Each line with Then draws one conclusion. The last line "

@@ -27,6 +27,14 @@ std::string asked_of(const JepsenEntry& entry) {
 
 }  // namespace
 
+Jepsen::Jepsen(const Params& params, const TakeOperation& take)
+    : Jepsen(params.independent_keys, take, params.excerpt) {
+  if (params.written_by == nullptr) return;
+  maelstrom_.emplace(*params.written_by);
+  // In the other workloads, a value may be a pair by chance.
+  if (params.written_by->name != "lin-kv") values_ = JepsenValues(false);
+}
+
 std::optional<std::string> Jepsen::entry(const JepsenEntry& entry) {
   invoked_ = invoked_ || is_invocation(entry);
   const bool partial = excerpt_ || !invoked_;
@@ -70,6 +78,7 @@ std::optional<std::string> Jepsen::take(const JepsenEntry& entry) {
   if (auto fault = check_order(entry)) return fault;
   if (entry.is_nemesis()) return std::nullopt;
   if (auto fault = check_process(entry)) return fault;
+  if (maelstrom_ && maelstrom_->take_assignment(entry)) return std::nullopt;
   if (name == "invoke") return call(entry);
   if (completions_only_ && hides_its_request(entry)) {
     const std::string asked = asked_of(entry);
@@ -153,14 +162,21 @@ std::optional<std::string> Jepsen::set_client(const JepsenEntry& entry, Operatio
   return "client " + std::to_string(op.process) + " invokes while an operation of it is open";
 }
 
+std::optional<std::string> Jepsen::read_call(const JepsenEntry& entry, Operation& op) {
+  if (maelstrom_ && maelstrom_->has_own_form(entry)) return maelstrom_->read_call(entry, op);
+  if (std::string advice = advise_workload(entry); !advice.empty()) return advice;
+  return values_.read_call(entry, op);
+}
+
 std::optional<std::string> Jepsen::call(const JepsenEntry& entry) {
   Open open;
   Operation& op = open.operation;
   if (auto fault = set_client(entry, op)) return fault;
   op.invoked_at = now_ = call_time(entry);
   op.call_line = line_for_time(entry);
-  if (auto fault = values_.read_call(entry, op)) return fault;
+  if (auto fault = read_call(entry, op)) return fault;
   open.index = calls_++;
+  open.has_own_form = maelstrom_ && maelstrom_->has_own_form(entry);
   open.function = entry[EntryMember::kFunction];
   open.called_at = time_of(entry).value_or(0);
   if (*processes_) {
@@ -223,7 +239,10 @@ std::optional<std::string> Jepsen::answer(const JepsenEntry& entry, Open& open) 
   op.returned_at = now_ = last_return_at_ = return_time(entry);
   op.return_line = line_for_time(entry);
   if (op.return_line == 0) op.call_line = 0;
-  if (auto fault = values_.read_answer(entry, op)) return fault;
+  auto fault =
+      open.has_own_form ? maelstrom_->read_answer(entry, op) : values_.read_answer(entry, op);
+  if (fault) return fault;
+  if (maelstrom_) maelstrom_->complete(entry, op);
   take_(open.index, std::move(op));
   return std::nullopt;
 }

@@ -10,6 +10,8 @@
 
 #include "checker/formats/jepsen_entry.h"
 #include "checker/formats/jepsen_values.h"
+#include "checker/formats/maelstrom.h"
+#include "checker/formats/semantics.h"
 #include "checker/history/operation.h"
 #include "checker/history/reader.h"
 
@@ -35,6 +37,7 @@ class Jepsen {
   // REQUIRES: `take` outlives this.
   Jepsen(std::optional<bool> independent_keys, const TakeOperation& take, bool excerpt = false)
       : values_(independent_keys), take_(take), excerpt_(excerpt) {}
+  Jepsen(const Params& params, const TakeOperation& take);
 
   // The next entry; what is wrong with it or one before, or nothing. The first entries are held
   // back until one shows whether values contain keys.
@@ -57,6 +60,7 @@ class Jepsen {
     std::int64_t called_at = 0;  // As it was written.
     Value function;              // Likewise.
     Operation operation;
+    bool has_own_form = false;  // See MaelstromEntries.
   };
 
   void prepare_partial();
@@ -66,6 +70,7 @@ class Jepsen {
   std::optional<std::string> completion(const JepsenEntry& entry);
   std::optional<std::string> nameless_completion(const JepsenEntry& entry);
   std::optional<std::string> answer(const JepsenEntry& entry, Open& open);
+  std::optional<std::string> read_call(const JepsenEntry& entry, Operation& op);
   std::optional<std::string> check_order(const JepsenEntry& entry);
   std::optional<std::string> set_client(const JepsenEntry& entry, Operation& op) const;
   std::optional<std::string> check_process(const JepsenEntry& entry);
@@ -75,6 +80,7 @@ class Jepsen {
   std::uint32_t line_for_time(const JepsenEntry& entry);
 
   JepsenValues values_;
+  std::optional<MaelstromEntries> maelstrom_;
   const TakeOperation& take_;
   bool excerpt_;
   bool invoked_ = false;  // Some entry was an invocation.

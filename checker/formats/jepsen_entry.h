@@ -18,8 +18,9 @@ inline std::string_view without_colon(std::string_view name) {
   return name;
 }
 
-// The members of an entry of a Jepsen history that mean something to us. The last five are our
-// own: what export_edn.h adds so that nothing is lost on the way there and back.
+// The members of an entry of a Jepsen history that mean something to us. The five from kRevision on
+// are our own: what export_edn.h adds so that nothing is lost on the way there and back. The last
+// two are Maelstrom's.
 enum class EntryMember : std::uint8_t {
   kType,
   kFunction,
@@ -34,11 +35,14 @@ enum class EntryMember : std::uint8_t {
   kServer,
   kAnswer,
   kClient,
+  kFinal,
+  kSeekToBeginning,
 };
 
-inline constexpr std::array<std::string_view, 13> kMemberNames = {
-    "type",  "f",        "value",   "process", "time",   "index", "key",
-    "error", "revision", "session", "server",  "answer", "client"};
+inline constexpr std::array<std::string_view, 15> kMemberNames = {
+    "type",   "f",      "value",  "process",  "time",
+    "index",  "key",    "error",  "revision", "session",
+    "server", "answer", "client", "final?",   "seek-to-beginning?"};
 
 // One entry of a Jepsen history, an invocation or a completion, whatever it was written in. A
 // keyword is text that begins with a colon, a map is a list of [key, value] in order of the keys,

@@ -25,9 +25,7 @@ bool is_process(std::string_view word) {
 class Log {
  public:
   Log(std::istream& in, const std::string& file, const Params& params, const TakeOperation& take)
-      : lines_(in, kLineBytesMax),
-        file_(file),
-        jepsen_(params.independent_keys, take, params.excerpt) {}
+      : lines_(in, kLineBytesMax), file_(file), jepsen_(params, take) {}
 
   Status read(Meta& meta) {
     for (;;) {

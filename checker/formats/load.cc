@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "checker/formats/jepsen_log.h"
+#include "checker/formats/maelstrom.h"
 #include "checker/formats/micro.h"
 #include "checker/formats/model_guess.h"
 #include "checker/formats/streams.h"
@@ -135,12 +136,20 @@ std::string_view format_of(std::string_view beginning, std::string_view file) {
   return {};
 }
 
-Result<Meta> stream_any_history(std::istream& in, const std::string& file,
-                                const LoadOptions& options, const TakeOperation& take) {
+namespace {
+
+// Sets `written_by` if the history is in a foreign format, and the options name its workload.
+Result<Meta> stream_in_format(std::istream& in, const std::string& file, const LoadOptions& options,
+                              const TakeOperation& take, const MaelstromWorkload*& written_by) {
   auto semantics = Semantics::parse(options.semantics);
   if (!semantics) return semantics.problem();
   auto params = Params::parse(options.params);
   if (!params) return params.problem();
+  if (!options.workload.empty()) {
+    const auto workload = find_workload(options.workload);
+    if (!workload) return workload.problem();
+    params.value().written_by = workload.value();
+  }
   InputBuffer buffer(in, options.progress);
   const std::string_view beginning = buffer.beginning();
   auto format = choose(options.format, beginning, !in.bad(), file);
@@ -162,20 +171,32 @@ Result<Meta> stream_any_history(std::istream& in, const std::string& file,
     auto done = format.value()->stream(input, file, params.value(), take_meant, meta);
     if (!done) return done.problem();
     meta.semantics = guess.model();
+    written_by = params.value().written_by;
   }
   if (!options.model.empty()) meta.semantics = options.model;
   return meta;
 }
 
+}  // namespace
+
+Result<Meta> stream_any_history(std::istream& in, const std::string& file,
+                                const LoadOptions& options, const TakeOperation& take) {
+  const MaelstromWorkload* written_by = nullptr;
+  return stream_in_format(in, file, options, take, written_by);
+}
+
 Result<History> load_history(std::istream& in, const std::string& file,
                              const LoadOptions& options) {
   History history;
-  auto meta = stream_any_history(in, file, options, [&](std::uint64_t index, Operation&& op) {
+  const TakeOperation take = [&](std::uint64_t index, Operation&& op) {
     if (index >= history.operations.size()) history.operations.resize(index + 1);
     history.operations[index] = std::move(op);
-  });
+  };
+  const MaelstromWorkload* written_by = nullptr;
+  auto meta = stream_in_format(in, file, options, take, written_by);
   if (!meta) return meta.problem();
   history.meta = std::move(meta.value());
+  if (written_by != nullptr) mark_final_reads(history, *written_by);
   if (auto fault = fault_of(history)) {
     return Problem{Problem::Kind::kMalformed, file, 0, *fault};
   }

@@ -28,6 +28,8 @@ struct LoadOptions {
   std::string semantics;  // Words of Semantics.
   std::string params;     // Words of Params; only independent-keys matters for the reading.
   Progress progress;      // May be empty.
+  // The workload of Maelstrom that has written a history in one of Jepsen's formats (maelstrom.h).
+  std::string workload = {};
 };
 
 std::span<const std::string_view> format_names();

@@ -23,13 +23,14 @@ struct Column {
   std::string ManifestRow::*text;  // nullptr for the count of operations.
 };
 
-constexpr std::array<Column, 8> kColumns = {{
+constexpr std::array<Column, 9> kColumns = {{
     {"file", &ManifestRow::file},
     {"format", &ManifestRow::format},
     {"model", &ManifestRow::model},
     {"params", &ManifestRow::params},
     {"semantics", &ManifestRow::semantics},
     {"level", &ManifestRow::level},
+    {"workload", &ManifestRow::workload},
     {"expect", &ManifestRow::expect},
     {"ops", nullptr},
 }};

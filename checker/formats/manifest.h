@@ -21,6 +21,7 @@ struct ManifestRow {
   std::string level;   // What it is held to.
   std::string expect;  // The verdict: valid, invalid or unknown.
   std::optional<std::uint64_t> operations;
+  std::string workload = {};
 };
 
 // Reads a table of lines with tabs between the columns. The first line names the columns, in any

@@ -14,18 +14,34 @@ namespace {
 
 constexpr std::array<std::string_view, 4> kWords = {"strict", "failed-erased",
                                                     "failed-cas-observed", "nil-read-unknown"};
-// So that a slip of the finger does not fill the memory.
-constexpr std::int64_t kAccountsMax = 1'000'000;
-constexpr std::array<std::string_view, 7> kParams = {
-    "init", "total", "accounts", "negative", "independent-keys", "excerpt", "durable"};
+constexpr std::array<std::string_view, 14> kParams = {
+    "init",        "total",     "accounts",   "negative",     "independent-keys",
+    "excerpt",     "durable",   "quiet-from", "catch-up",     "lease-bound",
+    "cache-bound", "disturbed", "drift",      "available-ppm"};
 
-std::vector<std::string_view> words_of(std::string_view text) {
-  constexpr std::string_view kBetween = ", \t";
+// A parameter that is a number from 0 to `most`.
+struct BoundedParam {
+  std::string_view name;
+  std::optional<std::int64_t> Params::*member;
+  std::int64_t most;
+};
+constexpr std::int64_t kSpanMax = std::int64_t{1} << 60;  // So that sums of times do not overflow.
+constexpr std::array kBoundedParams = {
+    // The limit keeps a slip of the finger from filling the memory.
+    BoundedParam{"accounts", &Params::accounts, 1'000'000},
+    BoundedParam{"quiet-from", &Params::quiet_from, 4 * kSpanMax},
+    BoundedParam{"catch-up", &Params::catch_up, kSpanMax},
+    BoundedParam{"lease-bound", &Params::lease_bound, kSpanMax},
+    BoundedParam{"cache-bound", &Params::cache_bound, kSpanMax},
+    BoundedParam{"drift", &Params::drift, 999},
+    BoundedParam{"available-ppm", &Params::available_ppm, 1'000'000}};
+
+std::vector<std::string_view> words_of(std::string_view text, std::string_view between = ", \t") {
   std::vector<std::string_view> words;
-  for (auto at = text.find_first_not_of(kBetween); at != std::string_view::npos;) {
-    const auto end = text.find_first_of(kBetween, at);
+  for (auto at = text.find_first_not_of(between); at != std::string_view::npos;) {
+    const auto end = text.find_first_of(between, at);
     words.push_back(text.substr(at, end - at));
-    at = text.find_first_not_of(kBetween, end);
+    at = text.find_first_not_of(between, end);
   }
   return words;
 }
@@ -73,15 +89,20 @@ std::string set_param(Params& params, std::string_view name, std::string_view va
     const bool known = value == "allowed" || value == "refused";
     return known ? "" : wants(name, "'allowed' or 'refused'", value);
   }
+  if (name == "disturbed") {
+    for (const std::string_view server : words_of(value, "+")) params.disturbed.emplace(server);
+    return "";
+  }
   const auto number = integer_of(value);
   if (!number) return wants(name, "an integer", value);
   if (name == "total") {
     params.total = *number;
     return "";
   }
-  params.accounts = *number;
-  const bool fits = *number >= 0 && *number <= kAccountsMax;
-  return fits ? "" : wants(name, "a number from 0 to " + std::to_string(kAccountsMax), value);
+  const BoundedParam& param = *std::ranges::find(kBoundedParams, name, &BoundedParam::name);
+  params.*param.member = *number;
+  const bool fits = *number >= 0 && *number <= param.most;
+  return fits ? "" : wants(name, "a number from 0 to " + std::to_string(param.most), value);
 }
 
 }  // namespace
@@ -136,6 +157,29 @@ Result<Params> Params::parse(std::string_view text) {
     if (!fault.empty()) return malformed("params", fault);
   }
   return params;
+}
+
+std::string Params::text() const {
+  std::string out;
+  const auto add = [&](const std::string& word) { out += (out.empty() ? "" : ",") + word; };
+  if (initial) {
+    add("init=" +
+        (initial->is_string() ? '"' + std::string(initial->text()) + '"' : to_text(*initial)));
+  }
+  if (total) add("total=" + std::to_string(*total));
+  if (negative_allowed) add("negative=allowed");
+  if (independent_keys) add(*independent_keys ? "independent-keys=yes" : "independent-keys=no");
+  if (excerpt) add("excerpt");
+  if (!durable) add("durable=no");
+  for (const BoundedParam& param : kBoundedParams) {
+    if (const auto number = this->*param.member)
+      add(std::string(param.name) + "=" + std::to_string(*number));
+  }
+  for (const std::string& server : disturbed) {
+    if (server == *disturbed.begin()) add("disturbed=");
+    out += (server == *disturbed.begin() ? "" : "+") + server;
+  }
+  return out;
 }
 
 }  // namespace plumbline::checker

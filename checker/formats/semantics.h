@@ -2,10 +2,13 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
+#include <string>
 #include <string_view>
 
 #include "checker/history/operation.h"
 #include "checker/history/result.h"
+#include "checker/history/workloads.h"
 
 namespace plumbline::checker {
 
@@ -41,6 +44,14 @@ struct Semantics {
 //   independent-keys=yes|no                 whether every value of the source is [key, value]
 //   excerpt=yes|no                          whether unknown writes may precede the history
 //   durable=yes|no                          whether a loss in the final reads is a violation
+//
+// The others are what a run knows about itself. Times are in nanoseconds.
+//
+//   quiet-from=N            no fault disturbs the store from this time on
+//   catch-up=N  lease-bound=N  cache-bound=N    how late a server, a lease or a cache may then be
+//   disturbed=n1+n2         servers that are still disturbed then
+//   drift=N                 how much slower a server's clock may be, in thousandths
+//   available-ppm=N         the share of a workload's operations that must succeed
 struct Params {
   std::optional<Value> initial;  // An unlocked lock is nil.
   std::optional<std::int64_t> total;
@@ -49,9 +60,20 @@ struct Params {
   std::optional<bool> independent_keys;  // Nothing: the history shows it.
   bool excerpt = false;
   bool durable = true;
+  std::optional<std::int64_t> quiet_from = {};
+  std::optional<std::int64_t> catch_up = {};
+  std::optional<std::int64_t> lease_bound = {};
+  std::optional<std::int64_t> cache_bound = {};
+  std::set<std::string> disturbed = {};
+  std::optional<std::int64_t> drift = {};
+  std::optional<std::int64_t> available_ppm = {};
+  // No word sets this. The loader passes LoadOptions::workload on to the readers of formats.
+  const MaelstromWorkload* written_by = nullptr;
 
   // Words separated by commas or blanks; refused as above.
   static Result<Params> parse(std::string_view text);
+  // What parse() turns into these parameters, if it can; empty for the defaults.
+  std::string text() const;
 
   friend bool operator==(const Params&, const Params&) = default;
 };

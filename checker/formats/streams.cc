@@ -18,7 +18,7 @@ template <typename Reader>
 class Entries {
  public:
   Entries(std::istream& in, const Params& params, const TakeOperation& take)
-      : source_(in), reader_(source_), jepsen_(params.independent_keys, take, params.excerpt) {}
+      : source_(in), reader_(source_), jepsen_(params, take) {}
 
   Status read(const std::string& file, std::string_view openers, bool commas, Meta& meta) {
     const int first = reader_.significant();

@@ -22,8 +22,9 @@ std::string divergence_in(const Value::List& owners, const Value::List& copies) 
     const Value::List& first = copies.front().list();
     if (lacking.erase(one[0]) == 0) return to_text(one[0]) + " has a copy, but is no owner";
     if (one[1] == first[1]) continue;
-    return to_text(first[0]) + " has " + to_text(first[1]) + " and " + to_text(one[0]) + " has " +
-           to_text(one[1]);
+    const Contrast contrast{&first[1], &one[1]};
+    return to_text(first[0]) + " has " + contrast.text(first[1]) + " and " + to_text(one[0]) +
+           " has " + contrast.text(one[1]);
   }
   if (lacking.empty() || copies.empty()) return {};
   return "its owner " + to_text(*lacking.begin()) + " has no copy";

@@ -60,8 +60,8 @@ std::string plain_name(const Value& key) {
 
 class EndingJudge {
  public:
-  EndingJudge(const History& history, std::string_view model)
-      : history_(history), model_(model), keys_(final_keys(history, model)) {}
+  EndingJudge(const History& history, std::string_view model, const Value& initial)
+      : history_(history), model_(model), keys_(final_keys(history, model, initial)) {}
 
   Ending judge() && {
     ending_.was_read = !keys_.empty();
@@ -154,8 +154,9 @@ class EndingJudge {
     for (const auto& [server, copy] : key->copies) witness.insert(copy.read);
     // The checks of these two models call a loss so themselves.
     const bool is_own = model_ == "set" || model_ == "queue";
+    sentence += time(*times.rbegin()) + (lost_.size() == 1 ? ": " : ", first ") + call_text(*first);
     ending_.loss = violation(is_own ? model_ : kLostWrite, is_own ? "lost-element" : "lost-write",
-                             sentence + time(*times.rbegin()), witness);
+                             sentence, witness);
     ending_.loss->more = count - 1;
     ending_.loss->argument = {"The first is " + client_text(*first) + ".",
                               "No server shows it in its final read."};
@@ -194,17 +195,18 @@ class EndingJudge {
     const auto other = std::ranges::find_if(
         key.copies, [&](const auto& copy) { return copy.second.content != one.second.content; });
     if (other == key.copies.end()) return;
-    const std::string example = std::string(one.first) + " has " + to_text(one.second.content) +
-                                (model_ == "bank" ? " in account " : " in key ") +
-                                plain_name(name) + ", and " + std::string(other->first) + " has " +
-                                to_text(other->second.content);
+    const Contrast contrast{&one.second.content, &other->second.content};
+    const std::string example =
+        std::string(one.first) + " has " + contrast.text(one.second.content) +
+        (model_ == "bank" ? " in account " : " in key ") + plain_name(name) + ", and " +
+        std::string(other->first) + " has " + contrast.text(other->second.content);
     bool is_stale = !lacked_by_.empty() && lacked_by_.size() < key.copies.size();
     std::string lacks;
     for (const auto& [server, lacked] : lacked_by_) {
       is_stale = is_stale && has_only_stopped(lacked);
       lacks += (lacks.empty() ? "" : "; ") + std::string(server) + " lacks " +
                share_text(lacked.size()) + ", from " + TimeText{}((*lacked.begin())->returned_at) +
-               " on";
+               (lacked.size() == 1 ? " on: " : " on, first ") + call_text(**lacked.begin());
     }
     const std::string head = is_stale ? "a node stays stale: " : "the nodes have diverged: ";
     ending_.difference =
@@ -232,7 +234,11 @@ bool is_about_ending(const Report& report, const History& history) {
 }
 
 Ending judge_ending(const History& history, std::string_view model) {
-  return EndingJudge(history, model).judge();
+  return judge_ending(history, model, {});
+}
+
+Ending judge_ending(const History& history, std::string_view model, const Value& initial) {
+  return EndingJudge(history, model, initial).judge();
 }
 
 }  // namespace plumbline::checker

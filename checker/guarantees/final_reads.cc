@@ -36,7 +36,7 @@ class FinalKeyFinder {
   FinalKeyFinder(std::string_view model, FinalKey::Shape shape, std::int64_t reads_begin)
       : model_(model), shape_(shape), reads_begin_(reads_begin) {}
 
-  std::map<Value, FinalKey> find(const History& history) && {
+  std::map<Value, FinalKey> find(const History& history, const Value& initial) && {
     for (const Operation& op : history.operations) {
       if (op.outcome != Outcome::kFail) take_change(op);
       if (is_final_read(op)) take_final_read(op);
@@ -48,7 +48,7 @@ class FinalKeyFinder {
     });
     for (auto& [name, key] : keys_) {
       key.shape = shape_;
-      if (model_ == "counter") key.initial = 0;
+      if (model_ == "counter") key.initial = initial.is_int() ? initial.number() : 0;
       for (auto& [server, copy] : key.copies) complete(name, server, copy.content);
     }
     return std::move(keys_);
@@ -147,11 +147,16 @@ class FinalKeyFinder {
 }  // namespace
 
 std::map<Value, FinalKey> final_keys(const History& history, std::string_view model) {
+  return final_keys(history, model, {});
+}
+
+std::map<Value, FinalKey> final_keys(const History& history, std::string_view model,
+                                     const Value& initial) {
   const std::optional<FinalKey::Shape> shape = final_shape_of(model);
   if (!shape) return {};
   const auto first = std::ranges::find_if(history.operations, is_final_read);
   if (first == history.operations.end()) return {};
-  return FinalKeyFinder(model, *shape, first->invoked_at).find(history);
+  return FinalKeyFinder(model, *shape, first->invoked_at).find(history, initial);
 }
 
 }  // namespace plumbline::checker

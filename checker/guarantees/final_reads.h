@@ -7,16 +7,9 @@
 #include <vector>
 
 #include "checker/history/history.h"
+#include "checker/history/notes.h"
 
 namespace plumbline::checker {
-
-// The note of the reads with which a run ends. Each names its server, and all were called after
-// the last fault and the last write.
-inline constexpr std::string_view kFinalRead = "final read";
-
-inline bool is_final_read(const Operation& op) {
-  return op.outcome == Outcome::kOk && op.note() == kFinalRead;
-}
 
 // What was written to one key or account, and what each server has of it in the end.
 struct FinalKey {
@@ -45,5 +38,8 @@ struct FinalKey {
 // Empty without final reads, and for a model that has none. The result points into the history.
 // REQUIRES: the history has no fault.
 std::map<Value, FinalKey> final_keys(const History& history, std::string_view model);
+// The same where a counter begins with `initial`.
+std::map<Value, FinalKey> final_keys(const History& history, std::string_view model,
+                                     const Value& initial);
 
 }  // namespace plumbline::checker

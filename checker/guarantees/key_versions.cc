@@ -83,7 +83,10 @@ bool makes_revision(const Operation& op) {
   return op.function != Function::kCas || !same_content(op.arguments[0], op.arguments[1]);
 }
 
-KeyVersions::KeyVersions(std::span<const Request* const> requests) {
+KeyVersions::KeyVersions(std::span<const Request* const> requests) : KeyVersions(requests, {}) {}
+
+KeyVersions::KeyVersions(std::span<const Request* const> requests, Value initial)
+    : initial_(std::move(initial)) {
   const bool revisions = std::ranges::any_of(requests, [](const Request* request) {
     return request->outcome == Outcome::kOk && request->operation->revision.has_value();
   });
@@ -132,11 +135,15 @@ bool KeyVersions::by_length(std::span<const Request* const> requests) {
     if (number < places.size()) return false;
     places.push_back(number + 1);
   }
-  for (const Request* request : requests) {
-    if (!is_append(*request) || request->outcome == Outcome::kFail) continue;
-    const std::uint32_t number = values_.add(request->operation->arguments[0]);
+  const auto ask = [&](const Value& token) {
+    const std::uint32_t number = values_.add(token);
     asked.resize(std::max<std::size_t>(asked.size(), number + 1));
     ++asked[number];
+  };
+  for (const Value& token : content(initial_)) ask(token);
+  for (const Request* request : requests) {
+    if (is_append(*request) && request->outcome != Outcome::kFail)
+      ask(request->operation->arguments[0]);
   }
   const auto last = static_cast<Version>(longest.size() + 1);
   for (const Request* request : requests) {
@@ -176,7 +183,8 @@ void KeyVersions::count_writers(std::span<const Request* const> requests) {
   for (const Request* request : requests) {
     if (!may_change(*request)) continue;
     const Value* written = written_value(*request->operation);
-    if (written == nullptr || is_nothing(*written)) absent_is_first_ = false;
+    if (written == nullptr ? is_nothing(initial_) : same_content(*written, initial_))
+      initial_is_first_ = false;
     if (written == nullptr) continue;
     const std::uint32_t number = values_.add(bare(*written));
     if (number == counts.size()) {
@@ -188,14 +196,15 @@ void KeyVersions::count_writers(std::span<const Request* const> requests) {
   writer_ = {nullptr};
   versions_.assign(counts.size(), kNoVersion);
   for (std::uint32_t i = 0; i < counts.size(); ++i) {
-    if (counts[i] != 1 || is_nothing(values_[i])) continue;
+    if (counts[i] != 1 || is_nothing(values_[i]) || same_content(values_[i], initial_)) continue;
     versions_[i] = static_cast<Version>(writer_.size());
     writer_.push_back(writers[i]);
   }
 }
 
 Version KeyVersions::version_of(const Value& value) const {
-  if (is_nothing(value)) return absent_is_first_ ? 0 : kNoVersion;
+  if (same_content(value, initial_)) return initial_is_first_ ? 0 : kNoVersion;
+  if (is_nothing(value)) return kNoVersion;
   const std::uint32_t number = values_.find(bare(value));
   const Version version = number == Numbering::kNone ? kNoVersion : versions_[number];
   return version == kNoVersion || enter_.empty() || enter_[version] >= 0 ? version : kNoVersion;

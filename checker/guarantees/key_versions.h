@@ -30,13 +30,16 @@ struct SessionStep {
 //  - by length, if nothing but appends changes the key and all lists read are beginnings of the
 //    longest: total as well. What was appended with an answer and is in no list comes last.
 //  - by value, if nothing is appended: the version of a value that was written once. The absent
-//    value comes first, unless somebody wrote nil or deleted; the value that a cas put in place
-//    comes after the one that it replaced. The order is a forest.
+//    value, or another initial one, comes first unless an operation brings it back; the value that
+//    a cas put in place comes after the one that it replaced. The order is a forest.
 // A key that fits none of them has no versions, and no step. A read of a value whose write was
 // called only when the read had returned says nothing.
 class KeyVersions {
  public:
   explicit KeyVersions(std::span<const Request* const> requests);
+  KeyVersions(std::span<const Request* const> requests, Value initial);
+
+  const Value& initial() const { return initial_; }
 
   // In the order of the requests; those that say nothing are left out.
   const std::vector<SessionStep>& steps() const { return steps_; }
@@ -62,12 +65,13 @@ class KeyVersions {
   Version seen_by(const Request& request) const;
   void add(const Request& request, Version seen, Version made);
 
+  Value initial_;
   std::vector<SessionStep> steps_;
   bool total_ = true;
   // By value: numbers of values, and the versions of those.
   Numbering values_;
   std::vector<Version> versions_;
-  bool absent_is_first_ = true;
+  bool initial_is_first_ = true;
   std::vector<Version> parent_;
   std::vector<const Request*> writer_;
   std::vector<std::int32_t> enter_;

@@ -30,7 +30,7 @@ bool is_removal(const Request& request) {
          (op.function == Function::kDelete || (sets && op.arguments[0].is_nil()));
 }
 
-std::map<Value, ValueWrites> writes_by_value(KeyRequests requests) {
+std::map<Value, ValueWrites> writes_by_value(KeyRequests requests, const Value& initial) {
   std::map<Value, ValueWrites> all;
   for (const Request* request : requests) {
     // Appends make values that no single operation names.
@@ -44,7 +44,8 @@ std::map<Value, ValueWrites> writes_by_value(KeyRequests requests) {
   for (const Request* request : requests) {
     const Value* const value = value_read_by(*request);
     const auto found = value == nullptr ? all.end() : all.find(*value);
-    if (found == all.end() || found->second.count > 1) continue;
+    // A read of the initial value does not show that a write of it has happened.
+    if (found == all.end() || found->second.count > 1 || *value == initial) continue;
     if (request->returned_at < found->second.done_by->returned_at) found->second.done_by = request;
   }
   return all;
@@ -62,8 +63,9 @@ std::map<std::int64_t, const Request*> first_removals(KeyRequests requests) {
   return removals;
 }
 
-void find_resurrections(std::string_view key, KeyRequests requests, Findings& findings) {
-  const auto writes = writes_by_value(requests);
+void find_resurrections(std::string_view key, KeyRequests requests, const Value& initial,
+                        Findings& findings) {
+  const auto writes = writes_by_value(requests, initial);
   const auto removals = first_removals(requests);
   for (const Request* read : requests) {
     const Value* const value = value_read_by(*read);
@@ -84,13 +86,12 @@ void find_resurrections(std::string_view key, KeyRequests requests, Findings& fi
 
 }  // namespace
 
-std::vector<Report> check_no_resurrection(const History& history,
-                                          const GuaranteeOptions& /*options*/) {
+std::vector<Report> check_no_resurrection(const History& history, const GuaranteeOptions& options) {
   const std::vector<Request> requests = requests_of(history);
   const Objects objects(requests, /*independent_keys=*/true);
   Findings findings("no-resurrection");
   for (std::size_t i = 0; i < objects.size(); ++i) {
-    find_resurrections(objects.key(i), objects.requests(i), findings);
+    find_resurrections(objects.key(i), objects.requests(i), options.initial_value, findings);
   }
   return findings.reports(requests.size());
 }

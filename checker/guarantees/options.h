@@ -28,6 +28,8 @@ struct GuaranteeOptions {
   // promises of the store, not facts of the history; real time implies agreement.
   bool agreed_order = false;
   bool real_time_writes = false;
+  // Session guarantees and no-resurrection: the value of each key before the first operation.
+  Value initial_value = {};
 };
 
 }  // namespace plumbline::checker

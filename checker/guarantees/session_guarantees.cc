@@ -97,7 +97,7 @@ class KeyReport {
 
   std::string text(Version version) const {
     const Request* writer = versions_.writer(version);
-    return writer == nullptr ? "nil" : to_text(*written_value(*writer->operation));
+    return to_text(writer == nullptr ? versions_.initial() : *written_value(*writer->operation));
   }
 
   std::string demanded(const RingStep& step) const {
@@ -107,7 +107,7 @@ class KeyReport {
   }
 
   std::string proven(const RingStep& step) const {
-    if (step.from == 0) return "nil was the value before " + text(step.to);
+    if (step.from == 0) return text(0) + " was the value before " + text(step.to);
     const std::string swap = client_text(*versions_.writer(step.to)->operation);
     if (versions_.parent(step.to) == step.from) {
       return swap + " replaced " + text(step.from) + " by " + text(step.to);
@@ -126,7 +126,10 @@ class KeyCheck {
  public:
   KeyCheck(std::string_view key, std::span<const Request* const> requests, const RuleInfo& rule,
            const GuaranteeOptions& options, Findings& findings)
-      : versions_(requests), report_(key, versions_, rule), rule_(rule), findings_(findings) {
+      : versions_(requests, options.initial_value),
+        report_(key, versions_, rule),
+        rule_(rule),
+        findings_(findings) {
     if (versions_.steps().empty()) return;
     const SessionTable table(versions_.steps());
     if (versions_.total()) {

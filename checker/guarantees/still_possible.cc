@@ -41,8 +41,9 @@ const Demand& demand_of(Model model) {
 // What one key rules out.
 class KeyModels {
  public:
-  KeyModels(std::span<const Request* const> requests, std::uint64_t& steps_left)
-      : versions_(requests), table_(versions_.steps()), steps_left_(steps_left) {}
+  KeyModels(std::span<const Request* const> requests, const Value& initial,
+            std::uint64_t& steps_left)
+      : versions_(requests, initial), table_(versions_.steps()), steps_left_(steps_left) {}
 
   bool breaks(Rule rule) const {
     for (const SessionSteps& session : table_.sessions()) {
@@ -101,8 +102,8 @@ class KeyModels {
 
 class Excluded {
  public:
-  void look_at(std::span<const Request* const> requests) {
-    KeyModels key(requests, steps_left_);
+  void look_at(std::span<const Request* const> requests, const Value& initial) {
+    KeyModels key(requests, initial, steps_left_);
     for (const RuleInfo& rule : kRules) {
       bool& broken = rules_[static_cast<std::size_t>(rule.rule)];
       if (!broken) broken = key.breaks(rule.rule);
@@ -140,7 +141,8 @@ Possibilities still_possible(const History& history, const GuaranteeOptions& opt
   const std::vector<Request> requests = requests_of(history);
   const Objects objects(requests, options.independent_keys);
   Excluded excluded;
-  for (std::size_t i = 0; i < objects.size(); ++i) excluded.look_at(objects.requests(i));
+  for (std::size_t i = 0; i < objects.size(); ++i)
+    excluded.look_at(objects.requests(i), options.initial_value);
   return excluded.result();
 }
 

@@ -163,6 +163,13 @@ std::vector<Value> LineJson::values_if_any(std::string_view name) {
   return has(name) ? values(name) : std::vector<Value>{};
 }
 
+bool LineJson::truth_if_any(std::string_view name) {
+  const Json* const json = has(name) ? member(name) : nullptr;
+  if (json == nullptr) return false;
+  if (!json->is_boolean()) blame("member '" + std::string(name) + "' must be true or false");
+  return *json == true;
+}
+
 std::optional<std::int64_t> LineJson::integer_if_any(std::string_view name) {
   if (!has(name)) return std::nullopt;
   return integer(name);

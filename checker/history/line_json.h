@@ -36,6 +36,7 @@ class LineJson {
   std::string bytes_if_any(std::string_view name);
   std::vector<Value> values_if_any(std::string_view name);
   std::optional<std::int64_t> integer_if_any(std::string_view name);
+  bool truth_if_any(std::string_view name);  // False when missing.
   std::optional<SessionSequence> session_if_any(std::string_view name);
 
  private:

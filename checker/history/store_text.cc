@@ -134,6 +134,17 @@ std::string lease_ttl_text(const Value& lease, const Value& seconds) {
          " s";
 }
 
+std::string contrasted_step_text(const Operation& txn, std::size_t i, const Contrast& contrast) {
+  const Value::List& step = txn.arguments[i].list();
+  const std::string key = step_key_text(step[1]);
+  if (step[0].text() != "r") {
+    return (step[0].text() == "w" ? "write(" : "append(") + key + ", " + contrast.text(step[2]) +
+           ")";
+  }
+  return "read(" + key +
+         (txn.results.empty() ? ")" : ") = " + contrast.text(txn.results[i].list()[2]));
+}
+
 }  // namespace
 
 std::string step_key_text(const Value& key) {
@@ -143,12 +154,7 @@ std::string step_key_text(const Value& key) {
 }
 
 std::string txn_step_text(const Operation& txn, std::size_t i) {
-  const Value::List& step = txn.arguments[i].list();
-  const std::string key = step_key_text(step[1]);
-  if (step[0].text() != "r") {
-    return (step[0].text() == "w" ? "write(" : "append(") + key + ", " + to_text(step[2]) + ")";
-  }
-  return "read(" + key + (txn.results.empty() ? ")" : ") = " + to_text(txn.results[i].list()[2]));
+  return contrasted_step_text(txn, i, {});
 }
 
 std::string kv_request_text(const Value& request) {
@@ -163,7 +169,9 @@ std::string kv_request_text(const Value& request) {
   return out + ")";
 }
 
-std::optional<std::string> store_call_text(const Operation& op) {
+std::optional<std::string> store_call_text(const Operation& op) { return store_call_text(op, {}); }
+
+std::optional<std::string> store_call_text(const Operation& op, const Contrast& contrast) {
   if (fault_of(op)) return std::nullopt;
   const Values& arguments = op.arguments;
   const auto call = [&](const std::string& text) {
@@ -174,7 +182,7 @@ std::optional<std::string> store_call_text(const Operation& op) {
     case Function::kWatch: return kv_request_text(arguments[0]);
     case Function::kTxn:
       return call(list_items(arguments.size(), kStepsPrinted, ", ",
-                             [&](std::size_t i) { return txn_step_text(op, i); }));
+                             [&](std::size_t i) { return contrasted_step_text(op, i, contrast); }));
     case Function::kTransfer:
       return call(to_text(arguments[2]) + " from account " + to_text(arguments[0]) + " to " +
                   to_text(arguments[1]));

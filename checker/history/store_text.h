@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "checker/history/contrast.h"
 #include "checker/history/operation.h"
 
 // Words for the operations that a history stores as trees or bare numbers: transactions, and the
@@ -19,6 +20,7 @@ std::string kv_request_text(const Value& request);
 
 // Both return nothing if plain values serve the function, or if the operation has a fault.
 std::optional<std::string> store_call_text(const Operation& operation);
+std::optional<std::string> store_call_text(const Operation& operation, const Contrast& contrast);
 std::optional<std::string> store_results_text(const Operation& operation);
 
 }  // namespace plumbline::checker

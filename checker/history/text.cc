@@ -22,11 +22,11 @@ bool tells_apart(const std::vector<std::int64_t>& sorted, int digits) {
   return true;
 }
 
-std::string joined(const Values& values) {
+std::string joined(const Values& values, const Contrast& contrast) {
   std::string out;
   for (const Value& value : values) {
     if (!out.empty()) out += ", ";
-    out += to_text(value);
+    out += contrast.text(value);
   }
   return out;
 }
@@ -59,20 +59,24 @@ std::string TimeText::operator()(std::int64_t ns, const Operation& op) const {
   return "line " + std::to_string(line);
 }
 
-std::string call_text(const Operation& op) {
-  if (auto text = store_call_text(op)) return *text;
+std::string call_text(const Operation& op) { return call_text(op, {}); }
+std::string results_text(const Operation& op) { return results_text(op, {}); }
+std::string answer_text(const Operation& op) { return answer_text(op, {}); }
+
+std::string call_text(const Operation& op, const Contrast& contrast) {
+  if (auto text = store_call_text(op, contrast)) return *text;
   const char* separator = op.key.empty() || op.arguments.empty() ? "" : ", ";
-  return std::string(op.name()) + "(" + op.key + separator + joined(op.arguments) + ")";
+  return std::string(op.name()) + "(" + op.key + separator + joined(op.arguments, contrast) + ")";
 }
 
 std::string client_text(const Operation& op) {
   return call_text(op) + " by c" + std::to_string(op.process);
 }
 
-std::string results_text(const Operation& op) {
+std::string results_text(const Operation& op, const Contrast& contrast) {
   if (op.outcome != Outcome::kOk) return "";
   if (auto text = store_results_text(op)) return *text;
-  return joined(op.results);
+  return joined(op.results, contrast);
 }
 
 std::string count_text(std::uint64_t count, std::string_view noun) {
@@ -80,8 +84,8 @@ std::string count_text(std::uint64_t count, std::string_view noun) {
   return std::to_string(count) + " " + std::string(noun) + (count == 1 ? "" : plural);
 }
 
-std::string answer_text(const Operation& op) {
-  std::string out = results_text(op);
+std::string answer_text(const Operation& op, const Contrast& contrast) {
+  std::string out = results_text(op, contrast);
   if (out.empty()) out = name_of(op.outcome);
   if (op.revision) out += ", at revision " + std::to_string(*op.revision);
   return out;

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "checker/history/contrast.h"
 #include "checker/history/operation.h"
 
 namespace plumbline::checker {
@@ -35,6 +36,10 @@ std::string answer_text(const Operation& operation);  // "7", "true, at revision
 // The results alone: "7". Empty if there are none, or if call_text() has them, as for the reads
 // of a transaction.
 std::string results_text(const Operation& operation);
+// The same three, where shortened values keep what tells them from those of `contrast`.
+std::string call_text(const Operation& operation, const Contrast& contrast);
+std::string answer_text(const Operation& operation, const Contrast& contrast);
+std::string results_text(const Operation& operation, const Contrast& contrast);
 std::string count_text(std::uint64_t count, std::string_view noun);  // "1 process", "2 processes"
 
 }  // namespace plumbline::checker

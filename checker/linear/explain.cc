@@ -18,10 +18,10 @@ constexpr std::size_t kValuesNamed = 4;
 constexpr std::size_t kOperationsTold = 5;
 constexpr std::uint64_t kStepsForStory = 100'000;
 
-std::string told(const Request& request, const TimeText& time) {
+std::string told(const Request& request, const TimeText& time, const Contrast& contrast = {}) {
   return client_text(*request.operation) + " (" + time(request.invoked_at, *request.operation) +
          " to " + time(request.returned_at, *request.operation) + ") answered " +
-         answer_text(*request.operation);
+         answer_text(*request.operation, contrast);
 }
 
 std::string values_text(const std::vector<std::string>& values) {
@@ -37,13 +37,15 @@ std::string values_text(const std::vector<std::string>& values) {
 std::string how_far_any_order_gets(KeyCase& key, const Contradiction& contradiction,
                                    const std::vector<std::uint32_t>& core, SearchOptions options) {
   std::vector<std::int64_t> times;
+  Contrast contrast;
   for (const Request* request : contradiction.core) {
     times.insert(times.end(), {request->invoked_at, request->returned_at});
+    contrast.add(*request->operation);
   }
   const TimeText time(times);
   std::string out = "no order that agrees with real time explains these answers: ";
   for (std::size_t i = 0; i < contradiction.core.size() && i < kOperationsTold; ++i) {
-    out += (i == 0 ? "" : "; ") + told(*contradiction.core[i], time);
+    out += (i == 0 ? "" : "; ") + told(*contradiction.core[i], time, contrast);
   }
   if (contradiction.core.size() > kOperationsTold) {
     out += "; and " + std::to_string(contradiction.core.size() - kOperationsTold) + " more";
@@ -140,7 +142,7 @@ std::string subject_text(const KeyCase& key) {
 Explanation explain(KeyCase& key, const std::vector<std::uint32_t>& core,
                     const SearchOptions& options) {
   if (core.size() > kCoreMax) return too_much_to_tell(key, core);
-  Contradiction contradiction{{}, key.requests()};
+  Contradiction contradiction{{}, key.requests(), key.initial()};
   for (const std::uint32_t i : core) contradiction.core.push_back(key.requests()[i]);
   sort_by_call(contradiction.core);
   std::optional<Because> because;

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <optional>
 #include <string_view>
+#include <tuple>
 #include <unordered_set>
 #include <utility>
+#include <variant>
 
 #include "checker/history/by_key.h"
 #include "checker/linear/explain.h"
@@ -47,31 +49,48 @@ void tell(Report& report, const std::vector<const Request*>& witness) {
   }
 }
 
-// `core`: answers that no order explains, if they are known.
-Report invalid_report(KeyCase& key, const KeyCase::Judgement& judgement, SearchOptions options,
-                      bool explained, std::vector<std::uint32_t> core = {}) {
+// A key that no order explains, with what its explanation starts from.
+struct RefutedKey {
+  std::vector<const Request*> requests;  // All of the key's, or a part that is invalid alone.
+  const Request* stuck_at = nullptr;     // An answer that could not be placed.
+  std::uint64_t steps = 0;
+  SearchOptions options;
+  std::vector<std::uint32_t> core = {};  // Answers that no order explains, if they are known.
+};
+
+Report invalid_report(const KeyCase& key, std::uint64_t steps) {
   Report report;
   report.verdict = Verdict::kInvalid;
   report.property = kProperty;
   report.key = key.key();
-  report.steps = judgement.steps;
-  std::vector<const Request*> witness;
-  if (explained) {
-    if (core.empty()) {
-      Core least = find_core(key, options, judgement.steps);
-      report.steps += least.steps;
-      core = std::move(least.answers);
-    }
-    Explanation explanation = explain(key, core, options);
-    report.topic = explanation.topic;
-    report.sentence = std::move(explanation.sentence);
-    witness = std::move(explanation.witness);
-  } else {
-    report.sentence = subject_text(key) + " is not linearizable; only the first " +
-                      std::to_string(kKeysExplained) + " such keys are explained";
-    witness = {key.requests()[judgement.unplaced.front()]};
+  report.steps = steps;
+  return report;
+}
+
+Report explained_report(RefutedKey refuted, const ModelInfo& model, const ModelOptions& options) {
+  KeyCase key(model, std::move(refuted.requests), options);
+  Report report = invalid_report(key, refuted.steps);
+  if (refuted.core.empty()) {
+    Core least = find_core(key, refuted.options, refuted.steps);
+    report.steps += least.steps;
+    refuted.core = std::move(least.answers);
   }
-  tell(report, witness);
+  Explanation explanation = explain(key, refuted.core, refuted.options);
+  report.topic = explanation.topic;
+  report.sentence = std::move(explanation.sentence);
+  tell(report, explanation.witness);
+  return report;
+}
+
+// It has no witness, because nobody has looked for one.
+Report unexplained_report(const RefutedKey& refuted, const ModelInfo& model,
+                          const ModelOptions& options) {
+  const KeyCase key(model, {refuted.stuck_at}, options);
+  Report report = invalid_report(key, refuted.steps);
+  report.sentence = subject_text(key) + " is not linearizable; only the " +
+                    std::to_string(kKeysExplained) + " keys that fail first are explained";
+  report.from = refuted.stuck_at->invoked_at;
+  report.to = refuted.stuck_at->returned_at;
   return report;
 }
 
@@ -169,58 +188,60 @@ class KeyCheck {
         model_options_(options.model),
         options_{.step_budget = step_budget_of(options, of_key.size())} {}
 
-  // Nothing if the key is valid.
-  std::optional<Report> run(std::size_t explained) {
+  // Nothing if the key is valid. A report if it is undecided, or needs no explanation.
+  using Finding = std::variant<std::monostate, Report, RefutedKey>;
+
+  Finding run() {
     if (model_.zones) {
       const ZoneJudgement zones = judge_by_zones(requests_, of_key_, model_options_.initial);
       steps_ = zones.steps;
-      if (zones.answer == ZoneJudgement::Answer::kValid) return std::nullopt;
-      if (zones.answer == ZoneJudgement::Answer::kInvalid) return by_zones(zones, explained);
+      if (zones.answer == ZoneJudgement::Answer::kValid) return {};
+      if (zones.answer == ZoneJudgement::Answer::kInvalid) return by_zones(zones);
     }
     KeyCase key(model_, all_of(requests_, of_key_), model_options_);
-    if (auto report = find_unwritten(key, explained)) return report;
+    if (auto refuted = find_unwritten(key)) return std::move(*refuted);
     const KeyCase::Judgement judgement = key.judge(options_);
     steps_ += judgement.steps;
     switch (judgement.verdict) {
-      case Verdict::kValid: return std::nullopt;
+      case Verdict::kValid: return {};
       case Verdict::kUnknown: return unknown_report(key, judgement);
-      case Verdict::kInvalid:
-        return invalid_report(key, judgement, options_, explained < kKeysExplained);
+      case Verdict::kInvalid: return refuted_by(key, judgement);
     }
-    return std::nullopt;
+    return {};
   }
 
   // An answer that shows what nobody wrote; nothing if there is none.
-  std::optional<Report> find_unwritten() {
-    KeyCase key(model_, all_of(requests_, of_key_), model_options_);
-    return find_unwritten(key, 0);
+  std::optional<RefutedKey> find_unwritten() const {
+    return find_unwritten(KeyCase(model_, all_of(requests_, of_key_), model_options_));
   }
 
   std::uint64_t steps() const { return steps_; }
 
  private:
-  std::optional<Report> find_unwritten(KeyCase& key, std::size_t explained) {
+  std::optional<RefutedKey> find_unwritten(const KeyCase& key) const {
     if (!model_.echoes) return std::nullopt;
     const Written written(key.requests(), model_options_.initial);
     for (const std::uint32_t i : key.answered()) {
       if (written.missing_in(*key.requests()[i]) == nullptr) continue;
-      const KeyCase::Judgement judgement{Verdict::kInvalid, steps_, {i}, {}};
-      return invalid_report(key, judgement, options_, explained < kKeysExplained, {i});
+      return RefutedKey{key.requests(), key.requests()[i], steps_, options_, {i}};
     }
     return std::nullopt;
   }
 
-  Report by_zones(const ZoneJudgement& zones, std::size_t explained) {
+  RefutedKey refuted_by(const KeyCase& key, const KeyCase::Judgement& judgement) const {
+    const auto& answers = judgement.unplaced.empty() ? key.answered() : judgement.unplaced;
+    return {key.requests(), key.requests()[answers.front()], judgement.steps, options_};
+  }
+
+  Finding by_zones(const ZoneJudgement& zones) {
     const bool small = of_key_.size() <= kSmall;
     const auto part = small ? std::vector<std::uint32_t>(of_key_.begin(), of_key_.end())
                             : Evidence(requests_, of_key_).of(zones.core);
     KeyCase key(model_, all_of(requests_, part), model_options_);
     const KeyCase::Judgement judgement = key.judge(options_);
     steps_ += judgement.steps;
-    if (judgement.verdict == Verdict::kInvalid) {
-      return invalid_report(key, judgement, options_, explained < kKeysExplained);
-    }
-    if (auto report = find_unwritten()) return *report;
+    if (judgement.verdict == Verdict::kInvalid) return refuted_by(key, judgement);
+    if (auto refuted = find_unwritten()) return std::move(*refuted);
     return long_chain_report(zones);
   }
 
@@ -254,8 +275,8 @@ std::optional<Report> find_unwritten(std::span<const Request> requests, const Mo
                                      const LinearOptions& options) {
   const ByKey keys = model.keyed ? ByKey(requests) : ByKey::together(requests);
   for (std::size_t i = 0; i < keys.keys(); ++i) {
-    if (auto report = KeyCheck(requests, keys.of(i), model, options).find_unwritten())
-      return report;
+    if (auto refuted = KeyCheck(requests, keys.of(i), model, options).find_unwritten())
+      return explained_report(std::move(*refuted), model, options.model);
   }
   return std::nullopt;
 }
@@ -263,26 +284,29 @@ std::optional<Report> find_unwritten(std::span<const Request> requests, const Mo
 std::vector<Report> check_linearizability(std::span<const Request> requests, const ModelInfo& model,
                                           const LinearOptions& options) {
   std::vector<Report> findings;
+  std::vector<RefutedKey> refuted;
   std::uint64_t steps = 0;
-  std::size_t explained = 0;
   const ByKey keys = model.keyed ? ByKey(requests) : ByKey::together(requests);
   for (std::size_t i = 0; i < keys.keys(); ++i) {
     KeyCheck key(requests, keys.of(i), model, options);
-    std::optional<Report> finding = key.run(explained);
+    KeyCheck::Finding finding = key.run();
     steps += key.steps();
-    if (!finding) continue;
-    if (finding->verdict == Verdict::kInvalid) ++explained;
-    findings.push_back(std::move(*finding));
+    if (auto* report = std::get_if<Report>(&finding)) findings.push_back(std::move(*report));
+    if (auto* one = std::get_if<RefutedKey>(&finding)) refuted.push_back(std::move(*one));
   }
-  if (findings.empty()) {
-    Report valid;
-    valid.property = kProperty;
-    valid.steps = steps;
-    return {valid};
+  std::ranges::stable_sort(refuted, {},
+                           [](const RefutedKey& key) { return key.stuck_at->returned_at; });
+  for (std::size_t i = 0; i < refuted.size(); ++i) {
+    findings.push_back(i < kKeysExplained
+                           ? explained_report(std::move(refuted[i]), model, options.model)
+                           : unexplained_report(refuted[i], model, options.model));
   }
-  std::stable_sort(findings.begin(), findings.end(), [](const Report& a, const Report& b) {
-    return a.verdict != b.verdict ? a.verdict > b.verdict : a.to < b.to;
-  });
+  if (findings.empty()) return {Report{.property = std::string(kProperty), .steps = steps}};
+  const auto rank = [](const Report& report) {
+    return std::tuple(report.verdict != Verdict::kInvalid, report.witness.empty(), report.to,
+                      std::string_view(report.key));
+  };
+  std::ranges::sort(findings, {}, rank);
   return findings;
 }
 

@@ -25,7 +25,8 @@ struct LinearOptions {
 // history is linearizable if and only if each key's part is.
 //
 // One report in all if every key is valid; else one per key that is not, the earliest finding
-// first. A key whose search needs more than its budget is unknown; other keys are judged all the
+// first. The eight keys that fail first are explained; the others follow without a witness.
+// A key whose search needs more than its budget is unknown; other keys are judged all the
 // same. A model that is not keyed judges the whole as one. Operations that failed have no effect;
 // unknown ones may happen at any time after their call, or never. REQUIRES: `model` handles every
 // function in `requests`.

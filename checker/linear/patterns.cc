@@ -26,7 +26,12 @@ std::string who(const Request* request) { return client_text(op(request)); }
 // What the readers of one key need to know again and again.
 class Facts {
  public:
-  explicit Facts(const Contradiction& contradiction) : all_(contradiction.all) {}
+  explicit Facts(const Contradiction& contradiction)
+      : all_(contradiction.all), initial_(contradiction.initial) {}
+
+  bool is_initial(const Value& token) const {
+    return initial_.is_list() ? std::ranges::count(initial_.list(), token) > 0 : initial_ == token;
+  }
 
   std::vector<const Request*> writers(const Value& token) const {
     std::vector<const Request*> found;
@@ -46,7 +51,7 @@ class Facts {
   // The one request that can have made the value what it is; nullptr if there may be several.
   const Request* only_writer(const Value& value) const {
     const auto tokens = tokens_of(value);
-    if (tokens.size() != 1) return nullptr;
+    if (tokens.size() != 1 || is_initial(tokens[0])) return nullptr;
     const auto found = writers(tokens[0]);
     return found.size() == 1 ? found[0] : nullptr;
   }
@@ -60,8 +65,9 @@ class Facts {
       return removes && !precedes(request, from) && !precedes(to, request);
     });
   }
-  // Whether `value`, which one request alone wrote, was there before `request` was called.
+  // Whether `value`, which has only one source, was there before `request` was called.
   bool there_before(const Value& value, const Request* request) const {
+    if (value == initial_ && !value.is_list()) return writers(value).empty();
     const Request* writer = only_writer(value);
     if (writer == nullptr || writer == request) return false;
     if (precedes(writer, request)) return true;
@@ -81,19 +87,23 @@ class Facts {
 
  private:
   std::span<const Request* const> all_;
+  const Value& initial_;
 };
 
-std::string shown_text(const Request* reader) {
+// `other` is the request that the reader will compare it with, if any.
+std::string shown_text(const Request* reader, const Request* other = nullptr) {
+  Contrast contrast;
+  if (other != nullptr) contrast.add(op(other));
   const Value& shown = *shown_value(op(reader));
   const bool compared = op(reader).function == Function::kCas;
-  return (compared ? "found " : "returned ") + to_text(shown);
+  return (compared ? "found " : "returned ") + contrast.text(shown);
 }
 
 std::string returned_then_called(const Request* first, const Request* second) {
   const TimeText time{first->returned_at, second->invoked_at};
   return who(first) + " returned at " + time(first->returned_at, *first->operation) + "; " +
          who(second) + ", called at " + time(second->invoked_at, *second->operation) + ", " +
-         shown_text(second);
+         shown_text(second, first);
 }
 
 std::vector<const Request*> readers(const Contradiction& c) {
@@ -111,6 +121,7 @@ std::string seen_at(const Request* reader) {
 }
 
 Said token_out_of_nowhere(const Facts& facts, const Request* reader, const Value& token) {
+  if (facts.is_initial(token)) return std::nullopt;
   const auto writers = facts.writers(token);
   const bool whole = tokens_of(*shown_value(op(reader))).size() == 1;
   const std::string it = whole ? "which " : "whose element " + to_text(token) + " ";
@@ -151,7 +162,7 @@ Said token_seen_twice(const Contradiction& c, const Facts& facts) {
     for (const Value& token : tokens) {
       const auto writers = facts.writers(token);
       const auto count = std::count(tokens.begin(), tokens.end(), token);
-      if (count < 2 || writers.size() != 1) continue;
+      if (count < 2 || writers.size() != 1 || facts.is_initial(token)) continue;
       if (op(writers[0]).function != Function::kAppend) continue;
       return Because{"duplicate-effect", seen_at(reader) + ", which contains " + to_text(token) +
                                              " " + std::to_string(count) +
@@ -247,7 +258,7 @@ Said later_without_earlier(const Facts& facts, const Request* change, const Requ
                    who(change) + " returned at " + time(change->returned_at, *change->operation) +
                        ", before " + who(later) + " was called at " +
                        time(later->invoked_at, *later->operation) + "; " + who(reader) + " " +
-                       shown_text(reader) + ", which has " + to_text(token) + " and lacks " +
+                       shown_text(reader, later) + ", which has " + to_text(token) + " and lacks " +
                        to_text(*written),
                    {change, later, reader}};
   }
@@ -274,9 +285,9 @@ bool begins_with(const Value& whole, const Value& start) {
 
 std::string then_text(const Request* first, const Request* second) {
   const TimeText time{first->returned_at, second->invoked_at};
-  return who(first) + " " + shown_text(first) + " and ended at " +
+  return who(first) + " " + shown_text(first, second) + " and ended at " +
          time(first->returned_at, *first->operation) + "; " + who(second) + ", called at " +
-         time(second->invoked_at, *second->operation) + ", " + shown_text(second);
+         time(second->invoked_at, *second->operation) + ", " + shown_text(second, first);
 }
 
 // `first` ended before `second` was called, and saw the newer value.
@@ -320,7 +331,7 @@ Said orders_disagree(const Contradiction& c, const Facts& facts) {
       const Value& y = *shown_value(op(b));
       if (a >= b || begins_with(x, y) || begins_with(y, x)) continue;
       return Because{"incompatible-order",
-                     who(a) + " " + shown_text(a) + " and " + who(b) + " " + shown_text(b) +
+                     who(a) + " " + shown_text(a, b) + " and " + who(b) + " " + shown_text(b, a) +
                          "; neither list begins with the other, although all changes are appends"};
     }
   }

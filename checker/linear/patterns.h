@@ -16,6 +16,7 @@ namespace plumbline::checker {
 struct Contradiction {
   std::vector<const Request*> core;     // In the order of their calls.
   std::span<const Request* const> all;  // Every request of the key, failed ones too.
+  Value initial = {};
 };
 
 struct Because {

@@ -26,10 +26,11 @@ struct Finding {
 std::string who(const Request* request) { return client_text(*request->operation); }
 const Value& seen_by(const Request* reader) { return *shown_value(*reader->operation); }
 
-std::string saw(const Request* reader) {
+std::string saw(const Request* reader, const Request* writer) {
+  const Contrast contrast{written_value(*writer->operation)};
   const TimeText time{reader->invoked_at};
   return who(reader) + ", called at " + time(reader->invoked_at, *reader->operation) + ", saw " +
-         to_text(seen_by(reader));
+         contrast.text(seen_by(reader));
 }
 
 std::string times(std::size_t count) {
@@ -83,9 +84,9 @@ std::optional<Finding> seen_too_often(const KeyTokens& key) {
       const std::uint32_t count = counts[reader.tokens[i]];
       const TokenUse& use = key.uses[reader.tokens[i]];
       // A token that nobody asked for is no retry, but a value from nowhere.
-      if (count <= use.asked || use.asked == 0) continue;
+      if (count <= use.asked + use.initially || use.asked == 0) continue;
       return Finding{reader.request, use.writer,
-                     saw(reader.request) + ", which contains " +
+                     saw(reader.request, use.writer) + ", which contains " +
                          to_text(seen_by(reader.request).list()[i]) + " " + times(count) +
                          ", although it was requested " + times(use.asked) + ", by " +
                          who(use.writer)};
@@ -99,12 +100,12 @@ std::optional<Finding> seen_although_failed(const KeyTokens& key) {
   for (const Reader& reader : key.readers) {
     for (const std::uint32_t token : reader.tokens) {
       const TokenUse& use = key.uses[token];
-      if (use.asked > 0 || use.failed == nullptr) continue;
+      if (use.asked + use.initially > 0 || use.failed == nullptr) continue;
       const std::int64_t failed_at = use.failed->returned_at;
       return Finding{reader.request, use.failed,
                      who(use.failed) + " definitely failed at " +
                          TimeText{failed_at}(failed_at, *use.failed->operation) + ", and " +
-                         saw(reader.request)};
+                         saw(reader.request, use.failed)};
     }
   }
   return std::nullopt;

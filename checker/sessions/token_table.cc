@@ -52,7 +52,11 @@ class KeyBuilder {
 
   bool idle() const { return !all_ && numbers_.empty(); }
 
-  KeyTokens take(std::string_view key) {
+  KeyTokens take(std::string_view key, const Value& initial) {
+    for (const Value& token : tokens_of(initial)) {
+      const std::uint32_t number = number_of(token);
+      ++built_.uses[number].initially;
+    }
     std::stable_sort(built_.appends.begin(), built_.appends.end(), [](auto& a, auto& b) {
       return a.request->returned_at < b.request->returned_at;
     });
@@ -118,6 +122,10 @@ class KeyBuilder {
 }  // namespace
 
 std::vector<KeyTokens> tokens_by_key(std::span<const Request> requests) {
+  return tokens_by_key(requests, {});
+}
+
+std::vector<KeyTokens> tokens_by_key(std::span<const Request> requests, const Value& initial) {
   const ByKey by_key(requests);
   std::vector<KeyTokens> keys;
   for (std::size_t key = 0; key < by_key.keys(); ++key) {
@@ -130,7 +138,7 @@ std::vector<KeyTokens> tokens_by_key(std::span<const Request> requests) {
     }
     if (builder.idle()) continue;
     for (const std::uint32_t i : positions) builder.add(requests[i]);
-    keys.push_back(builder.take(requests[positions.front()].operation->key));
+    keys.push_back(builder.take(requests[positions.front()].operation->key, initial));
   }
   return keys;
 }

@@ -15,6 +15,7 @@ struct TokenUse {
   std::uint32_t asked = 0;          // How often, by requests that may have taken effect.
   const Request* writer = nullptr;  // The first of those.
   const Request* failed = nullptr;  // The first request that definitely failed to write it.
+  std::uint32_t initially = 0;      // How often the initial value has it.
 };
 
 struct KeyTokens {
@@ -37,5 +38,7 @@ struct KeyTokens {
 // In the order of the keys, without those on which no guarantee could be broken: where every value
 // is a scalar, only what a failed request wrote is looked at. It points into `requests`.
 std::vector<KeyTokens> tokens_by_key(std::span<const Request> requests);
+// The same for keys that begin with `initial`.
+std::vector<KeyTokens> tokens_by_key(std::span<const Request> requests, const Value& initial);
 
 }  // namespace plumbline::checker

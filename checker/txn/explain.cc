@@ -321,11 +321,20 @@ std::string Explainer::wrote(std::uint32_t key) const {
   return compiled_.keys[key].is_list() ? "appended" : "wrote";
 }
 
+Contrast Explainer::contrast_of(const Finding& finding) const {
+  std::vector<std::uint64_t> indices;
+  indices.reserve(finding.transactions.size());
+  for (const std::uint32_t txn : finding.transactions)
+    indices.push_back(compiled_.transactions[txn].index);
+  return {history_, indices};
+}
+
 std::string Explainer::direct_sentence(const Finding& finding, const Name& name) const {
   const auto who = [&](std::size_t i) { return name(finding.transactions[i]); };
   const std::string key = finding.key == kNone ? "" : key_text(finding.key);
-  const std::string value = finding.value == nullptr ? "" : to_text(*finding.value);
-  const std::string other = finding.other == nullptr ? "" : to_text(*finding.other);
+  const Contrast contrast = contrast_of(finding);
+  const std::string value = finding.value == nullptr ? "" : contrast.text(*finding.value);
+  const std::string other = finding.other == nullptr ? "" : contrast.text(*finding.other);
   const std::string did = finding.key == kNone ? "" : wrote(finding.key);
   switch (finding.anomaly) {
     case Anomaly::kDuplicateElements:
@@ -377,8 +386,9 @@ std::string Explainer::direct_sentence(const Finding& finding, const Name& name)
 
 std::string Explainer::internal_sentence(const Finding& finding, const std::string& who) const {
   const std::string key = key_text(finding.key);
-  const std::string value = to_text(*finding.value);
-  const std::string other = finding.other == nullptr ? "" : to_text(*finding.other);
+  const Contrast contrast = contrast_of(finding);
+  const std::string value = contrast.text(*finding.value);
+  const std::string other = finding.other == nullptr ? "" : contrast.text(*finding.other);
   const std::string disagrees = who + " contradicts itself because it ";
   switch (finding.detail) {
     case Detail::kRereads: return disagrees + "read " + other + " of " + key + " and then " + value;

@@ -3,6 +3,7 @@
 #include <functional>
 #include <string>
 
+#include "checker/history/contrast.h"
 #include "checker/txn/findings.h"
 #include "checker/txn/versions.h"
 #include "checker/verdict/verdict.h"
@@ -31,6 +32,7 @@ class Explainer {
   // Places of versions_.orders on which a cycle relies, ascending.
   std::vector<std::size_t> orders_behind(const Cycle& cycle) const;
   std::string cycle_sentence(const Cycle& cycle) const;
+  Contrast contrast_of(const Finding& finding) const;
   std::string direct_sentence(const Finding& finding, const Name& name) const;
   std::string internal_sentence(const Finding& finding, const std::string& who) const;
   std::string order_text(const Versions::Order& order, const Name& name) const;

@@ -202,9 +202,9 @@ class Judge {
         report.more = count - std::min<std::uint64_t>(count, txn::Findings::kCasesMax);
       reports.push_back(std::move(report));
     }
-    // What fewer transactions show is easier to see.
+    // What fewer transactions show is easier to see. Of equals, the earliest comes first.
     std::stable_sort(reports.begin(), reports.end(), [](const Report& a, const Report& b) {
-      return a.witness.size() < b.witness.size();
+      return std::pair(a.witness.size(), a.to) < std::pair(b.witness.size(), b.to);
     });
     return reports;
   }

@@ -55,13 +55,14 @@ std::string witness_table(const std::vector<std::uint64_t>& witness, const Histo
     rows.push_back({"#" + std::to_string(index), "", "", "", "", ""});
   }
   const TimeText time(times);
+  const Contrast contrast(history, witness);
   for (std::size_t i = 0; i < rows.size(); ++i) {
     const Operation& op = *operations[i];
     rows[i].client = "c" + std::to_string(op.process);
     rows[i].called = time(op.invoked_at, op);
     rows[i].returned = time(op.returned_at, op);
-    rows[i].call = with_controls_escaped(call_text(op));
-    rows[i].answer = "-> " + answer_text(op);
+    rows[i].call = with_controls_escaped(call_text(op, contrast));
+    rows[i].answer = "-> " + answer_text(op, contrast);
     if (!op.note().empty()) rows[i].answer += " (" + op.note() + ")";
   }
   return laid_out(std::move(rows));
@@ -167,6 +168,9 @@ std::string render_text(const Report& report, const History& history) {
   out += " (" + count_text(report.steps, "step") + ")\n";
   if (!report.sentence.empty()) out += wrapped(report.sentence, 4);
   if (!report.witness.empty()) out += witness_table(report.witness, history);
+  if (!report.witness.empty() && report.verdict == Verdict::kInvalid && !report.is_proof)
+    out +=
+        "    these operations show where it is, but are not confirmed as a proof by themselves\n";
   out += argument_text(report);
   if (!report.orders.empty()) out += orders_text(report.orders);
   // If the witness is the whole object, its orders have said it all.
@@ -190,6 +194,8 @@ std::string render_text(const CheckResult& result, const History& history) {
   if (find_loss(result.reports) != nullptr) out += "; " + std::string(kLossHeadline);
   out += "\n";
   for (const Report& report : result.reports) out += render_text(report, history);
+  for (const auto& [what, count] : result.cautions)
+    out += wrapped("caution: " + what + ": " + std::to_string(count), 2, 2);
   return out;
 }
 

@@ -1,5 +1,6 @@
 #include "checker/verdict/verdict.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -50,14 +51,12 @@ std::string count_anomalies(std::span<const Report> reports) {
 
 const Report* main_finding(std::span<const Report> reports) {
   if (const Report* loss = find_loss(reports)) return loss;
-  const Report* best = nullptr;
-  for (const Report& report : reports) {
-    if (report.verdict == Verdict::kValid) continue;
-    if (report.property == kStale || report.property == kDiverged) return &report;
-    const bool worse = best == nullptr || best->verdict < report.verdict;
-    if (worse || (best->verdict == report.verdict && report.to < best->to)) best = &report;
-  }
-  return best;
+  const auto first = std::ranges::max_element(reports, {}, &Report::verdict);
+  if (first == reports.end() || first->verdict == Verdict::kValid) return nullptr;
+  const auto proven = std::find_if(first, reports.end(), [&](const Report& report) {
+    return report.is_proof && report.property == first->property;
+  });
+  return proven == reports.end() ? &*first : &*proven;
 }
 
 }  // namespace plumbline::checker

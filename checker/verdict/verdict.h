@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -73,7 +74,7 @@ struct Report {
   // The same as a proof that a person checks by hand, line by line; empty where the sentence
   // is the whole of it.
   std::vector<std::string> argument;
-  // Invalid: few operations that suffice to show it, in order of their calls.
+  // Invalid: few operations that show it, in order of their calls. See `is_proof`.
   std::vector<std::uint64_t> witness;
   // From the first call to the last return of the witness, in nanoseconds.
   std::int64_t from = 0;
@@ -93,12 +94,17 @@ struct Report {
   std::optional<ValidOrder> valid_order;
   // Further findings of this topic, which have no report of their own.
   std::uint64_t more = 0;
+  // The checker has refused the witness by itself (checker/proofs.h). Otherwise the witness only
+  // shows where the violation is, and no report may call it a proof.
+  bool is_proof = false;
 
   friend bool operator==(const Report&, const Report&) = default;
 };
 
-// The report that a headline is about: a loss, or a difference between the servers in the end, or
-// else the earliest of the worst. nullptr if all are valid.
+// The leading finding, which the sentence, the identity, the diagram and the witness all show. It
+// is a loss, or otherwise the first of the worst reports: each check puts its clearest finding
+// first. If that one has no proof, the next of its property with a proof takes its place. nullptr
+// if all are valid.
 const Report* main_finding(std::span<const Report> reports);
 // "12 G-single, 3 G2-item"; empty if no violation has a topic.
 std::string count_anomalies(std::span<const Report> reports);
@@ -110,6 +116,10 @@ struct CheckResult {
   std::uint64_t operations = 0;
   std::uint64_t keys = 0;
   std::vector<Report> reports;
+  // What breaks no rule, but may be a mistake, and how often it occurred.
+  std::map<std::string, std::uint64_t> cautions = {};
+  // The words after `plumbline check FILE` that repeat this check.
+  std::vector<std::string> options = {};
 
   void add(Report report);
   void add(std::vector<Report> more);

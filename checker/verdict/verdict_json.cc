@@ -13,12 +13,14 @@ namespace {
 
 constexpr std::int64_t kVersion = 1;
 constexpr std::array<std::string_view, 3> kVerdicts = {"valid", "unknown", "invalid"};
-constexpr std::array<std::string_view, 6> kResultMembers = {
-    "plumbline_verdict", "verdict", "model", "operations", "keys", "reports"};
-constexpr std::array<std::string_view, 17> kReportMembers = {
-    "verdict",        "property",  "key",   "topic",      "sentence", "argument",
-    "witness",        "from",      "to",    "steps",      "orders",   "ruled_out",
-    "still_possible", "undecided", "cycle", "valid_order", "more"};
+constexpr std::array<std::string_view, 8> kResultMembers = {
+    "plumbline_verdict", "verdict",  "model",  "operations", "keys",
+    "reports",           "cautions", "options"};
+constexpr std::array<std::string_view, 2> kCautionMembers = {"what", "count"};
+constexpr std::array<std::string_view, 18> kReportMembers = {
+    "verdict",        "property",  "key",   "topic",       "sentence", "argument",
+    "witness",        "from",      "to",    "steps",       "orders",   "ruled_out",
+    "still_possible", "undecided", "cycle", "valid_order", "more",     "is_proof"};
 constexpr std::array<std::string_view, 4> kEdgeMembers = {"from", "to", "kind", "why"};
 constexpr std::array<std::string_view, 7> kValidOrderMembers = {
     "kind", "placed", "answered", "omitted", "start", "steps", "refused"};
@@ -89,6 +91,7 @@ Json to_json(const Report& report) {
   json["steps"] = report.steps;
   json["undecided"] = report.undecided;
   if (report.more > 0) json["more"] = report.more;
+  if (report.is_proof) json["is_proof"] = true;
   add_reasons(json, report);
   return json;
 }
@@ -224,8 +227,17 @@ Report read_report(LineJson& json) {
   report.steps = read_count(json, "steps");
   report.undecided = read_indices(json, "undecided");
   if (json.has("more")) report.more = read_count(json, "more");
+  report.is_proof = json.truth_if_any("is_proof");
   read_reasons(json, report);
   return report;
+}
+
+void read_cautions(LineJson& json, CheckResult& result) {
+  for (LineJson& caution : json.objects("cautions")) {
+    caution.expect_only(kCautionMembers);
+    result.cautions[caution.bytes("what")] = read_count(caution, "count");
+    if (!caution.fault().empty()) json.blame("cautions: " + caution.fault());
+  }
 }
 
 }  // namespace
@@ -239,6 +251,9 @@ std::string to_json(const CheckResult& result) {
   json["keys"] = result.keys;
   json["reports"] = Json::array();
   for (const Report& report : result.reports) json["reports"].push_back(to_json(report));
+  for (const auto& [what, count] : result.cautions)
+    json["cautions"].push_back({{"what", bytes_to_json(what)}, {"count", count}});
+  if (!result.options.empty()) json["options"] = lines_to_json(result.options);
   return json.dump(1) + "\n";
 }
 
@@ -255,6 +270,8 @@ Result<CheckResult> check_result_from_json(std::string_view text, const std::str
   result.model = json.bytes("model");
   result.operations = read_count(json, "operations");
   result.keys = read_count(json, "keys");
+  if (json.has("cautions")) read_cautions(json, result);
+  result.options = read_lines_if_any(json, "options");
   std::vector<LineJson> reports = json.objects("reports");
   if (!json.fault().empty()) return malformed(json.fault());
   for (std::size_t i = 0; i < reports.size(); ++i) {

@@ -63,6 +63,7 @@ Report proven() {
   report.sentence = "Because.";
   report.argument = {"Let", "  T1 = put(x, 7)", "  bytes \xfe"};
   report.witness = {0, 1, 2};
+  report.is_proof = true;
   report.orders = {{.order = {0, 1, 2}, .fails_at = 2, .why = "expected 7, got 5"},
                    {.order = {1}, .fails_at = 0, .why = "why \xfd", .stands_for = 4}};
   report.ruled_out = {"linearizable"};
@@ -240,7 +241,8 @@ TEST(VerdictText, ShowsSentenceAndWitness) {
                     .key = "x",
                     .sentence = "Because.",
                     .witness = {0, 1, 2, 99},
-                    .steps = 8});
+                    .steps = 8,
+                    .is_proof = true});
   result.add(Report{.verdict = Verdict::kUnknown,
                     .property = "linearizability",
                     .key = "y",

@@ -27,6 +27,7 @@ foreach(format native jepsen-edn jepsen-json jepsen-log micro)
   plumbline_fuzzer(${format} SOURCES loader.cc DEPS checker_formats checker_history)
   target_compile_definitions(fuzz_${format} PRIVATE PLUMBLINE_FUZZ_FORMAT="${format}")
 endforeach()
+plumbline_fuzzer(maelstrom SOURCES maelstrom.cc DEPS checker_formats plumbline_checker)
 if(TARGET network_http2)
   plumbline_fuzzer(http1 SOURCES http1.cc DEPS network_http1)
   # The codecs are compiled again: as DEPS, nodes_base would slow down every other program.
@@ -58,8 +59,7 @@ if(TARGET network_http2)
   plumbline_fuzzer(archive SOURCES archive.cc DEPS nodes_backup)
   plumbline_fuzzer(binlog SOURCES binlog.cc DEPS nodes_partition_client)
   plumbline_fuzzer(client_answer SOURCES client_answer.cc DEPS real_harness)
-  set(lines protocol.cc requests.cc services.cc checks.cc lagging_reads.cc unseen_writes.cc
-    supervisor/lines.cc)
+  set(lines protocol.cc requests.cc services.cc checks.cc supervisor/lines.cc)
   list(TRANSFORM lines PREPEND ${CMAKE_SOURCE_DIR}/scenarios/programs/)
   plumbline_fuzzer(node_line SOURCES node_line.cc ${lines} ../../reports/json_fields.cc
     ../../reports/text.cc)

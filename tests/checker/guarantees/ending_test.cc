@@ -76,12 +76,15 @@ TEST(Ending, TellsLostFromStaleAndDiverged) {
     return three_writes("set", Function::kAdd).ends_with(first, second).sentence();
   };
   EXPECT_EQ(judge({1, 2, 3}, {3, 2, 1}), "valid");
-  EXPECT_EQ(judge({3}, {3}),
-            "2 of 3 acknowledged adds were lost, all at n1 between 1.000 s and 2.000 s");
-  EXPECT_EQ(judge({1, 2, 3}, {1}),
-            "a node stays stale: n2 lacks 2 of 3 acknowledged adds, from 2.000 s on");
-  EXPECT_EQ(judge({1, 3}, {1, 2, 3}),
-            "the nodes have diverged: n1 lacks 1 of 3 acknowledged adds, from 2.000 s on");
+  EXPECT_EQ(
+      judge({3}, {3}),
+      "2 of 3 acknowledged adds were lost, all at n1 between 1.000 s and 2.000 s, first add(x, 1)");
+  EXPECT_EQ(
+      judge({1, 2, 3}, {1}),
+      "a node stays stale: n2 lacks 2 of 3 acknowledged adds, from 2.000 s on, first add(x, 2)");
+  EXPECT_EQ(
+      judge({1, 3}, {1, 2, 3}),
+      "the nodes have diverged: n1 lacks 1 of 3 acknowledged adds, from 2.000 s on: add(x, 2)");
 }
 
 TEST(Ending, AnUnansweredWriteMayBeAnywhereButAtAllServersAlike) {
@@ -103,7 +106,8 @@ TEST(Ending, ALossCountsAtLevelsWithoutRealTime) {
       .is_final_at("n1");
   CheckOptions options;
   options.level = "serializable";
-  EXPECT_EQ(lists.sentence(options), "1 of 1 acknowledged transaction was lost, at n1 at 1.000 s");
+  EXPECT_EQ(lists.sentence(options),
+            "1 of 1 acknowledged transaction was lost, at n1 at 1.000 s: txn(append(x, 1))");
   options.params.durable = false;
   EXPECT_EQ(lists.sentence(options), "valid");
   EXPECT_EQ(

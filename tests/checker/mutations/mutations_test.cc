@@ -88,6 +88,8 @@ bool judge(const Mutation& mutation, std::uint64_t seed, Row& row) {
   const Report& finding = *wrong.finding();
   SCOPED_TRACE(finding.sentence + " " + ::testing::PrintToString(finding.witness));
   expect_explained(finding, mutation, *blame);
+  // Most findings about an MVCC store rest on a replay of all its changes.
+  EXPECT_TRUE(finding.is_proof || wrong.model == "mvcc");
   row.add(finding);
   return true;
 }

@@ -1,6 +1,4 @@
-#include "scenarios/programs/lagging_reads.h"
-
-#include <fmt/format.h>
+#include "checker/maelstrom/lagging_reads.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -10,18 +8,13 @@
 #include <utility>
 #include <vector>
 
-#include "checker/guarantees/final_reads.h"
+#include "checker/history/notes.h"
 #include "checker/history/text.h"
 
-namespace plumbline::programs {
+namespace plumbline::checker {
 namespace {
 
-using checker::Function;
-using checker::History;
-using checker::Objection;
-using checker::Operation;
-using checker::Outcome;
-using checker::Value;
+constexpr std::size_t kSumIntervalsMax = 1'000;
 
 bool may_add(const Operation& op) {
   return op.function == Function::kAdd && op.outcome != Outcome::kFail;
@@ -49,9 +42,13 @@ std::optional<Objection> judge_early_reads(const History& history, const auto& a
   return std::nullopt;
 }
 
+std::string reader_text(const Operation& read) {
+  return read.server().empty() ? client_text(read) : read.server().str();
+}
+
 std::string sighting_text(const Operation& read, const Value& value) {
-  return fmt::format("{} returned {} at {}", read.server().view(), to_text(value),
-                     checker::TimeText{}(read.returned_at));
+  return reader_text(read) + " returned " + to_text(value) + " at " +
+         TimeText{}(read.returned_at, read);
 }
 
 // Empty if `allowed` has all elements of the read.
@@ -67,9 +64,8 @@ std::string first_element_outside(const Value::List& allowed, const Operation& r
 // Closed intervals, in order and with gaps between them.
 using Sums = std::vector<std::pair<std::int64_t, std::int64_t>>;
 
-Sums sums_after(const Sums& before, const Operation& add) {
-  const std::int64_t delta = add.arguments[0].number();
-  Sums all = add.outcome == Outcome::kOk ? Sums() : before;
+Sums sums_after(const Sums& before, std::int64_t delta, bool is_due) {
+  Sums all = is_due ? Sums() : before;
   for (const auto& [low, high] : before) all.emplace_back(low + delta, high + delta);
   std::ranges::sort(all);
   Sums merged = {all.front()};
@@ -77,7 +73,9 @@ Sums sums_after(const Sums& before, const Operation& add) {
     if (low > merged.back().second + 1) merged.emplace_back(low, high);
     merged.back().second = std::max(merged.back().second, high);
   }
-  return merged;
+  // Closing the gaps only allows more.
+  return merged.size() > kSumIntervalsMax ? Sums{{merged.front().first, merged.back().second}}
+                                          : merged;
 }
 
 std::string sums_text(const Sums& sums) {
@@ -103,13 +101,15 @@ std::optional<Objection> check_early_sets(const History& history) {
 
 std::optional<Objection> check_seen_elements(const History& history) {
   const std::vector<Operation>& all = history.operations;
-  if (all.empty() || !is_final_read(all.back())) return std::nullopt;
+  const auto last = std::find_if(all.rbegin(), all.rend(), is_final_read);
+  if (last == all.rend()) return std::nullopt;
   const auto ignore = [](const Value&) {};
   std::optional<Objection> found = judge_early_reads(history, ignore, [&](const Operation& read) {
-    return first_element_outside(all.back().results[0].list(), read,
+    if (read.returned_at > last->invoked_at) return std::string();
+    return first_element_outside(last->results[0].list(), read,
                                  "an element has vanished before the final reads: ");
   });
-  if (found) found->witness.push_back(all.size() - 1);
+  if (found) found->witness.push_back(static_cast<std::uint64_t>(all.rend() - last) - 1);
   return found;
 }
 
@@ -122,25 +122,31 @@ std::optional<Objection> check_early_sums(const History& history) {
   return judge_early_reads(history, add, [&](const Operation& read) {
     const std::int64_t sum = read.results[0].number();
     if (sum >= least && sum <= most) return std::string();
-    return fmt::format("a read has an impossible sum: {}, but the adds so far allow only {}",
-                       sighting_text(read, sum), sums_text({{least, most}}));
+    return "a read has an impossible sum: " + sighting_text(read, sum) +
+           ", but the adds so far allow only " + sums_text({{least, most}});
   });
 }
 
 std::optional<Objection> check_final_sums(const History& history) {
+  const auto first = std::ranges::find_if(history.operations, is_final_read);
+  if (first == history.operations.end()) return std::nullopt;
   Sums sums = {{0, 0}};
+  for (const Operation& op : history.operations) {
+    if (!may_add(op)) continue;
+    const bool is_due = op.outcome == Outcome::kOk && op.returned_at <= first->invoked_at;
+    sums = sums_after(sums, op.arguments[0].number(), is_due);
+  }
   for (std::size_t i = 0; i < history.operations.size(); ++i) {
     const Operation& op = history.operations[i];
-    if (may_add(op)) sums = sums_after(sums, op);
     if (!is_final_read(op)) continue;
     const std::int64_t sum = op.results[0].number();
     const auto has_sum = [sum](const auto& one) { return one.first <= sum && sum <= one.second; };
     if (std::ranges::any_of(sums, has_sum)) continue;
-    return Objection{fmt::format("a node ends with a wrong sum: {} has {}, but the adds give {}",
-                                 op.server().view(), sum, sums_text(sums)),
+    return Objection{"a node ends with a wrong sum: " + reader_text(op) + " has " +
+                         std::to_string(sum) + ", but the adds give " + sums_text(sums),
                      {i}};
   }
   return std::nullopt;
 }
 
-}  // namespace plumbline::programs
+}  // namespace plumbline::checker

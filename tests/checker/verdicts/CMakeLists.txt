@@ -1,0 +1,1 @@
+plumbline_tests(test_checker_verdicts DEPS plumbline_checker checker_test_support)

@@ -10,7 +10,6 @@
 #include "checker/explain/glossary.h"
 #include "checker/explain/sub_history.h"
 #include "checker/history/writer.h"
-#include "checker/verdict/loss.h"
 #include "reports/check_figures.h"
 #include "reports/check_tables.h"
 #include "reports/cycle_figure.h"
@@ -61,8 +60,9 @@ struct Page {
   const CheckResult& result;
   const History& history;
   const std::string& file_name;
+  const CheckPageOptions& options;
   std::string command;
-  std::vector<Report> findings;  // Those that are not valid, the worst first.
+  std::vector<Report> findings;  // Those that are not valid: the leading one, then the worst.
 
   bool has_finding() const { return !findings.empty(); }
   const Report& finding() const { return findings.front(); }
@@ -72,15 +72,14 @@ struct Page {
 
 std::vector<Report> findings_of(const CheckResult& result, const History& history) {
   std::vector<Report> findings;
-  for (const Report& report : result.reports) {
-    if (report.verdict != Verdict::kValid) findings.push_back(fitted(report, history));
-  }
-  std::stable_sort(findings.begin(), findings.end(), [](const Report& a, const Report& b) {
-    return a.verdict != b.verdict ? a.verdict > b.verdict : a.to < b.to;
-  });
-  if (const Report* loss = checker::find_loss(findings)) {
-    const auto at = findings.begin() + (loss - findings.data());
-    std::rotate(findings.begin(), at, at + 1);
+  const Report* const leading = result.finding();
+  if (leading == nullptr) return findings;
+  findings.push_back(fitted(*leading, history));
+  for (const Verdict verdict : {Verdict::kInvalid, Verdict::kUnknown}) {
+    for (const Report& report : result.reports) {
+      if (report.verdict == verdict && &report != leading)
+        findings.push_back(fitted(report, history));
+    }
   }
   // The valid order of a key belongs on top, whichever check reported the key first.
   for (Report& other : findings) {
@@ -147,6 +146,14 @@ std::string strip(const Page& page) {
          facts(page) + "</header>\n";
 }
 
+std::string advice(const Page& page) {
+  std::string html;
+  for (const auto& [what, count] : page.result.cautions)
+    html += banner("Caution: " + what + ": " + with_commas(count));
+  for (const std::string& hint : page.options.hints) html += banner(hint);
+  return html;
+}
+
 std::string hero(const Page& page, const Report& report) {
   if (!report.cycle.empty()) return cycle_figure(page.history, report.cycle);
   if (report.witness.empty() || !has_order_in_time(page.history)) return "";
@@ -191,6 +198,15 @@ std::uint64_t larger_budget(const CheckResult& result) {
   return budget;
 }
 
+// An option may occur only once. The budget is the last one of a command.
+std::string with_budget(const std::string& command, std::uint64_t budget) {
+  constexpr std::string_view kOption = " --budget ";
+  const std::size_t last_word = command.find_last_not_of("0123456789") + 1;
+  const bool has_budget = std::string_view(command).substr(0, last_word).ends_with(kOption);
+  return (has_budget ? command.substr(0, last_word) : command + std::string(kOption)) +
+         std::to_string(budget);
+}
+
 std::string undecided(const Page& page, const Report& report) {
   if (report.undecided.empty()) return "";
   const std::size_t shown = std::min(report.undecided.size(), kUndecidedRowsMax);
@@ -203,7 +219,7 @@ std::string undecided(const Page& page, const Report& report) {
   }
   return "<p>The search spent its budget before it could place these operations. A larger budget "
          "may decide them:</p>\n" +
-         command_box(page.command + fmt::format(" --budget {}", larger_budget(page.result))) +
+         command_box(with_budget(page.command, larger_budget(page.result))) +
          std::move(table).finish();
 }
 
@@ -225,7 +241,7 @@ std::string again(const Page& page) {
 std::string timeline(const Page& page) {
   if (!has_order_in_time(page.history)) {
     if (!page.has_finding() || page.finding().witness.empty()) return "";
-    return section("witness", "The witness", witness_table(page.history, page.finding().witness));
+    return section("witness", "The witness", finding_table(page.history, page.finding()));
   }
   const bool drawn =
       page.has_finding() && !(page.finding().witness.empty() && page.finding().undecided.empty());
@@ -249,7 +265,7 @@ std::string timeline(const Page& page) {
       "<div class=\"scroll\" tabindex=\"0\" role=\"region\" aria-label=\"Timeline around the "
       "finding\">\n" +
       surroundings_figure(page.history, page.finding(), around) + "</div>\n";
-  if (!page.finding().witness.empty()) html += witness_table(page.history, page.finding().witness);
+  if (!page.finding().witness.empty()) html += finding_table(page.history, page.finding());
   const bool invalid = page.finding().verdict == Verdict::kInvalid;
   return section("timeline", invalid ? "When it happened" : "Where it is undecided", html);
 }
@@ -272,12 +288,14 @@ std::string other_findings(const Page& page) {
 
 std::string minimal(const Page& page) {
   if (!page.has_finding() || page.finding().witness.empty()) return "";
-  const checker::SubHistory sub = checker::sub_history(page.history, page.finding().witness);
+  checker::SubHistory sub = checker::sub_history(page.history, page.finding().witness);
+  // A few operations may look like another model.
+  if (sub.history.meta.semantics.empty()) sub.history.meta.semantics = page.result.model;
   const auto text = checker::history_text(sub.history);
   if (!text) return "";
   std::string html =
-      "<p>The operations of the witness as a separate history. You can judge it again, or attach "
-      "it to a bug report.</p>\n";
+      "<p>The operations of the witness as a separate history, which you can attach to a bug "
+      "report.</p>\n";
   if (text.value().size() > kSubHistoryBytesMax) {
     html += banner("The witness is too large for this page.");
     return section("minimal", "The witness as a file", html);
@@ -287,6 +305,10 @@ std::string minimal(const Page& page) {
       "witness.jsonl</a></p>\n<details><summary>Show the file</summary>\n",
       base64(text.value()));
   html += preformatted_box(text.value()) + "</details>\n";
+  if (page.finding().is_proof) {
+    html += "<p>The checker refuses this file too:</p>\n" +
+            command_box(check_command(page.options.program, "witness.jsonl", page.result.options));
+  }
   return section("minimal", "The witness as a file", html);
 }
 
@@ -352,12 +374,16 @@ std::string words(const Page& page) {
 
 std::string check_page(const CheckResult& result, const History& history,
                        const std::string& file_name, const CheckPageOptions& options) {
-  const Page page{
-      result, history, file_name,
-      options.command.empty() ? "plumbline check " + shell_word(file_name) : options.command,
-      findings_of(result, history)};
-  const std::string body = strip(page) + svg_patterns() + why(page) + again(page) + timeline(page) +
-                           performance_section(history) + other_findings(page) +
+  const Page page{result,
+                  history,
+                  file_name,
+                  options,
+                  options.command.empty()
+                      ? check_command(options.program, file_name, result.options)
+                      : options.command,
+                  findings_of(result, history)};
+  const std::string body = strip(page) + advice(page) + svg_patterns() + why(page) + again(page) +
+                           timeline(page) + performance_section(history) + other_findings(page) +
                            checks_section(result) + keys_section(result, history) + minimal(page) +
                            words(page);
   const std::string title = fmt::format(

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "checker/history/history.h"
 #include "checker/verdict/verdict.h"
@@ -8,8 +9,12 @@
 namespace plumbline::reports {
 
 struct CheckPageOptions {
-  // What judges the history again; empty: `plumbline check FILE`.
+  // What judges the history again; empty: `plumbline check FILE` with the options of the result.
   std::string command;
+  // The name of the program in other commands.
+  std::string program = "plumbline";
+  // Advice on options that may change the verdict.
+  std::vector<std::string> hints = {};
 };
 
 // The page of one judged history: the verdict, why, the proof in words and as a figure, every order

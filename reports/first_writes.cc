@@ -90,6 +90,19 @@ std::vector<FirstWriteRow> first_write_rows(const FirstWritesByKind& all) {
   return rows;
 }
 
+bool has_election_timeouts(const FirstWritesByKind& all) {
+  return std::ranges::any_of(all, [](const auto& kind) {
+    return !kind.second.after_start.timeouts.empty() || !kind.second.after_end.timeouts.empty();
+  });
+}
+
+std::vector<std::string> columns_that_apply(std::vector<std::string> columns,
+                                            const FirstWritesByKind& all) {
+  // They are the three before the last.
+  if (!has_election_timeouts(all)) columns.erase(columns.end() - 4, columns.end() - 1);
+  return columns;
+}
+
 Json first_writes_json(const FirstWritesByKind& all) {
   Json json = Json::object();
   for (const auto& [kind, waits] : all) {

@@ -45,6 +45,12 @@ struct FirstWriteRow {
 const std::vector<std::string>& first_write_headings();
 std::vector<FirstWriteRow> first_write_rows(const FirstWritesByKind& all);
 
+// Whether some seed ran a system with election timeouts.
+bool has_election_timeouts(const FirstWritesByKind& all);
+// The headings or the cells of a row, without those in election timeouts if no seed had any.
+std::vector<std::string> columns_that_apply(std::vector<std::string> columns,
+                                            const FirstWritesByKind& all);
+
 Json first_writes_json(const FirstWritesByKind& all);
 
 }  // namespace plumbline::reports

@@ -18,10 +18,21 @@ using checker::Operation;
 constexpr std::size_t kCellMax = 300;
 constexpr std::size_t kWitnessRowsMax = 100;
 
-std::string answer_cell(const Operation& op) {
-  const std::string answer = cell(checker::answer_text(op));
+std::string answer_cell(const Operation& op, const checker::Contrast& contrast) {
+  const std::string answer = cell(checker::answer_text(op, contrast));
   if (op.note().empty()) return answer;
   return answer + " <span class=\"dim\">" + cell(op.note().str()) + "</span>";
+}
+
+std::string claim_of_witness(const checker::Report& finding) {
+  const bool is_one = finding.witness.size() == 1;
+  const std::string subject =
+      is_one ? "This operation" : "These " + counted(finding.witness.size(), "operation");
+  if (finding.verdict != checker::Verdict::kInvalid) return subject + " could not be judged";
+  if (finding.is_proof) return subject + (is_one ? " proves" : " prove") + " the violation";
+  return subject + (is_one ? " shows" : " show") +
+         " where the violation is. The verdict may also rest on the other operations of the "
+         "history";
 }
 
 }  // namespace
@@ -35,15 +46,20 @@ std::vector<Column> operation_columns() {
 
 std::vector<std::string> operation_cells(const Operation& op, std::uint64_t index,
                                          std::string_view mark) {
+  return operation_cells(op, index, mark, {});
+}
+
+std::vector<std::string> operation_cells(const Operation& op, std::uint64_t index,
+                                         std::string_view mark, const checker::Contrast& contrast) {
   const checker::TimeText time{0, 1'000};  // To the microsecond.
   return {with_commas(index),
           std::string(mark),
           time(op.invoked_at, op),
           time(op.returned_at, op),
           cell(served_by(op)),
-          cell(checker::call_text(op)),
+          cell(checker::call_text(op, contrast)),
           std::string(checker::name_of(op.outcome)),
-          answer_cell(op)};
+          answer_cell(op, contrast)};
 }
 
 std::string operation_counts(const checker::History& history) {
@@ -55,15 +71,18 @@ std::string operation_counts(const checker::History& history) {
 
 std::string witness_table(const checker::History& history,
                           const std::vector<std::uint64_t>& witness) {
+  return finding_table(history, {.verdict = checker::Verdict::kInvalid, .witness = witness});
+}
+
+std::string finding_table(const checker::History& history, const checker::Report& finding) {
+  const std::vector<std::uint64_t>& witness = finding.witness;
+  const checker::Contrast contrast(history, witness);
   Table table("Witness", operation_columns());
   const std::size_t shown = std::min(witness.size(), kWitnessRowsMax);
   for (std::size_t i = 0; i < shown; ++i) {
-    table.row(operation_cells(history.operations[witness[i]], witness[i], "▶"));
+    table.row(operation_cells(history.operations[witness[i]], witness[i], "▶", contrast));
   }
-  std::string html = fmt::format(
-      "<p>{} the violation:</p>\n",
-      witness.size() == 1 ? "This operation proves"
-                          : fmt::format("These {} prove", counted(witness.size(), "operation")));
+  std::string html = "<p>" + claim_of_witness(finding) + ":</p>\n";
   if (shown < witness.size()) {
     html += banner(
         fmt::format("The first {} of {} are listed.", shown, counted(witness.size(), "operation")));

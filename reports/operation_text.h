@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 
+#include "checker/history/contrast.h"
 #include "checker/history/operation.h"
 
 namespace plumbline::reports {
@@ -11,6 +12,7 @@ namespace plumbline::reports {
 std::string client_name(std::int64_t process);  // "c3"
 // "get(x) = 5", "put(x, 7) unknown"
 std::string short_text(const checker::Operation& operation);
+std::string short_text(const checker::Operation& operation, const checker::Contrast& contrast);
 // "c3 → n1", or "c3" alone
 std::string served_by(const checker::Operation& operation);
 // "12.031 s .. 12.044 s"

@@ -29,7 +29,8 @@ void drop_strangers(std::vector<std::uint64_t>& indices, const History& history)
 
 std::string argument(const Report& report) {
   if (report.argument.empty()) return "";
-  std::string html = "<div>\n<h3>The proof</h3>\n<ol class=\"proof\">\n";
+  std::string html = fmt::format("<div>\n<h3>{}</h3>\n<ol class=\"proof\">\n",
+                                 report.is_proof ? "The proof" : "The reasons");
   const std::size_t shown = std::min(report.argument.size(), kArgumentLinesMax);
   for (std::size_t i = 0; i < shown; ++i) {
     html += "<li>" + markup(shortened(report.argument[i], kLineMax)) + "\n";

@@ -88,6 +88,23 @@ void take_reports(const Json& reports, const std::string& file, RunFiles& run) {
   run.reports = std::move(result.value().reports);
 }
 
+// The history lies beside the file that the replay names.
+std::string check_beside(const std::string& replay, const Json& options) {
+  constexpr std::string_view kVerb = " replay ";
+  constexpr std::string_view kFile = "run.json";
+  const std::size_t verb = replay.find(kVerb);
+  const std::size_t file = replay.rfind(kFile);
+  if (!options.is_array() || verb == std::string::npos || file == std::string::npos || file < verb)
+    return "";
+  std::string command = replay;
+  command.replace(file, kFile.size(), "history.jsonl").replace(verb, kVerb.size(), " check ");
+  std::vector<std::string> words;
+  for (const Json& word : options) {
+    if (word.is_string()) words.push_back(word.get<std::string>());
+  }
+  return command + shell_options(words);
+}
+
 void take_verdict(const Json& json, const std::string& file, RunFiles& run) {
   run.verdict = seed_verdict_named(text_in(json, "verdict")).value_or(run.verdict);
   if (const std::string property = text_in(json, "property"); !property.empty()) {
@@ -95,6 +112,7 @@ void take_verdict(const Json& json, const std::string& file, RunFiles& run) {
   }
   run.sentence = text_in(json, "sentence");
   run.identity = text_in(json, "identity");
+  run.check = check_beside(run.replay, member(json, "check_options"));
   run.nodes = text_in(json, "nodes");
   for (const Json& stall : member(json, "stalls")) {
     run.stalls.push_back({text_in(stall, "kind"),
@@ -190,7 +208,14 @@ std::string replay_after_move(const std::string& replay, const std::string& dire
 
 }  // namespace
 
-const checker::Report* RunFiles::finding() const { return checker::main_finding(reports); }
+const checker::Report* RunFiles::finding() const {
+  const checker::Report* const leading = checker::main_finding(reports);
+  // The run of a lost write has the property of another report.
+  const bool has_decided = std::ranges::any_of(reports, [&](const checker::Report& report) {
+    return leading != nullptr && report.verdict == leading->verdict && report.property == property;
+  });
+  return has_decided ? leading : nullptr;
+}
 
 std::int64_t RunFiles::end_ns() const {
   std::int64_t end = at_ns.value_or(0);

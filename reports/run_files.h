@@ -71,10 +71,12 @@ struct RunFiles {
   std::string identity = {};
   std::vector<Stall> stalls = {};  // The first is the one that counts.
   std::string nodes = {};          // Of a liveness failure: a line about each, after its name.
+  std::string check = {};          // The command that judges the history again, if it is known.
 
   // Whether processes ran, and not the simulator. Such a run has no trace.
   bool is_real() const { return trace_hash == "0000000000000000" && trace.records.empty(); }
-  // The report that the sentence is about; nullptr if no checker complained.
+  // The report that the sentence is about, which is the checkers' main_finding(). nullptr if they
+  // found nothing, or if something else decided the verdict, such as an invariant or a crash.
   const checker::Report* finding() const;
   // Whether only final reads prove the finding. The mistake may then be at any earlier time.
   bool has_only_wrong_ending() const;

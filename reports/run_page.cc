@@ -131,7 +131,7 @@ std::string what_went_wrong(const RunFiles& run, const Diagram& diagram) {
     html += "<p>" + markup(finding->sentence) + "</p>\n";
   }
   if (finding != nullptr && !finding->witness.empty()) {
-    html += witness_table(run.history, finding->witness) +
+    html += finding_table(run.history, *finding) +
             (finding->cycle.empty()
                  ? witness_drawn(run.history, finding->witness, broken_in_all(*finding))
                  : cycle_figure(run.history, finding->cycle)) +
@@ -143,8 +143,11 @@ std::string what_went_wrong(const RunFiles& run, const Diagram& diagram) {
         "<p>No client operations prove this violation. The diagram shows the run up to "
         "it.</p>\n";
   }
-  const auto ordered = std::ranges::find_if(
-      run.reports, [](const checker::Report& report) { return report.valid_order.has_value(); });
+  // Another check of the same key may have the order.
+  const auto ordered = std::ranges::find_if(run.reports, [&](const checker::Report& report) {
+    return finding != nullptr && report.valid_order &&
+           (report.key.empty() || report.key == finding->key);
+  });
   if (ordered != run.reports.end()) html += valid_order_figure(run.history, *ordered);
   html += "<h3>Context (not part of the proof)</h3>\n" + faults_before_failure(diagram, run);
   return section("wrong", "What went wrong",
@@ -257,9 +260,13 @@ std::string again(const RunFiles& run) {
           ? "<p>A real run cannot be replayed, but its history can be checked again.</p>\n"
           : "<p>The file run.json determines the run completely. The same build replays it "
             "with the same trace hash.</p>\n";
-  html += command_box(run.replay) + "<dl class=\"facts\">\n" +
-          fact("trace hash", run.is_real() ? "" : run.trace_hash) + fact("build", run.build) +
-          "</dl>\n";
+  html += command_box(run.replay);
+  // A check that is not built in has neither a proof nor a topic, and needs its own program.
+  const checker::Report* finding = run.finding();
+  if (!run.check.empty() && finding != nullptr && (finding->is_proof || !finding->topic.empty()))
+    html += "<p>This command judges the recorded history again:</p>\n" + command_box(run.check);
+  html += "<dl class=\"facts\">\n" + fact("trace hash", run.is_real() ? "" : run.trace_hash) +
+          fact("build", run.build) + "</dl>\n";
   if (!run.overrides.empty()) {
     Table table("Overridden decisions", {{"decision"}, {"outcome"}});
     for (const auto& [key, value] : run.overrides) table.row({cell(key), cell(value)});

@@ -173,6 +173,7 @@ class Collector {
     cautions(json, line);
     if (json.contains("messages")) summary_.traffic[line.scenario].add(json);
     add_up(member(json, "excuses"), summary_.excuses);
+    add_up(member(json, "cautions"), summary_.cautions);
     add_up(member(json, "skipped"), summary_.skipped);
     if (line.verdict == SeedVerdict::kPass) {
       passing_traits_[line.scenario].add(json);

@@ -146,6 +146,7 @@ struct SuiteSummary {
   // For the ledger: when the campaign began, and the last day of each identity in --accept.
   std::string time = {};
   std::map<std::string, std::string> acceptances = {};
+  std::map<std::string, std::uint64_t> cautions = {};  // see checker::CheckResult::cautions
 
   // The rows of a report that has only one table of verdicts, and the heading of their names.
   const std::map<std::string, VerdictCounts>& rows() const {

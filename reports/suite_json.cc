@@ -105,6 +105,7 @@ std::string suite_json(const SuiteSummary& summary) {
                {"first_writes", first_writes_json(summary.first_writes)},
                {"matrix", matrix_json(summary)},
                {"excuses", summary.excuses},
+               {"cautions", summary.cautions},
                {"skipped", summary.skipped},
                {"probes", probes_json(summary)},
                {"probes_never_reached", summary.probes_never_reached()},

@@ -98,20 +98,23 @@ std::string first_write_table(const SuiteSummary& summary) {
       "Time from a fault to the answer of the first successful write that was called after "
       "it:\n\n| fault |";
   std::string line = "|---|";
-  for (const std::string& heading : first_write_headings()) {
+  for (const std::string& heading :
+       columns_that_apply(first_write_headings(), summary.first_writes)) {
     out += " " + heading + " |";
     line += "--:|";
   }
   out += "\n" + line + "\n";
   for (const FirstWriteRow& row : rows) {
     out += "| " + text_cell(row.kind) + " |";
-    for (const std::string& number : row.cells) out += " " + number + " |";
+    for (const std::string& number : columns_that_apply(row.cells, summary.first_writes))
+      out += " " + number + " |";
     out += "\n";
   }
   return out + "\n";
 }
 
 std::string probe_list(const SuiteSummary& summary) {
+  if (summary.probes.empty()) return {};
   const auto never = summary.probes_never_reached();
   std::string out = fmt::format("{} of {} probes reached.", summary.probes.size() - never.size(),
                                 summary.probes.size());
@@ -135,6 +138,8 @@ std::string suite_markdown(const SuiteSummary& summary) {
   for (const std::string& reason : insufficiencies(summary)) {
     out += "> **Too little was tested:** " + text_cell(reason) + "\n\n";
   }
+  for (const auto& [what, count] : summary.cautions)
+    out += "> **Caution:** " + text_cell(what) + ": " + with_commas(count) + "\n\n";
   out += tracked_markdown(summary) + verdict_table(summary) + cluster_sections(summary);
   if (!summary.functions.empty()) out += function_table(summary);
   out += first_write_table(summary) + probe_list(summary);

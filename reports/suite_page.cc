@@ -213,14 +213,16 @@ std::string faults(const SuiteSummary& summary) {
 
 std::string first_writes(const SuiteSummary& summary) {
   std::vector<Column> columns = {{"fault"}, {"since"}};
-  const std::vector<std::string>& headings = first_write_headings();
+  const std::vector<std::string> headings =
+      columns_that_apply(first_write_headings(), summary.first_writes);
   for (std::size_t i = 1; i < headings.size(); ++i) columns.push_back({headings[i], true});
   Table table(
       "Time from a fault to the answer of the first successful write that was called after it",
       columns);
   for (const FirstWriteRow& row : first_write_rows(summary.first_writes)) {
     std::vector<std::string> cells = {markup(row.kind)};
-    cells.insert(cells.end(), row.cells.begin(), row.cells.end());
+    for (std::string& text : columns_that_apply(row.cells, summary.first_writes))
+      cells.push_back(std::move(text));
     table.row(cells);
   }
   return section("first-writes", "First write after each fault", std::move(table).finish());
@@ -246,6 +248,7 @@ std::string excuses(const SuiteSummary& summary) {
 }
 
 std::string probes(const SuiteSummary& summary) {
+  if (summary.probes.empty()) return "";
   const auto never = summary.probes_never_reached();
   std::string html = fmt::format(
       "<p>{} of {} probes were reached. Each probe marks a rare branch of the code.</p>\n",
@@ -292,6 +295,8 @@ std::string slowest(const SuiteSummary& summary) {
 std::string suite_page(const SuiteSummary& summary) {
   std::string body = strip(summary);
   for (const std::string& reason : insufficiencies(summary)) body += banner(reason);
+  for (const auto& [what, count] : summary.cautions)
+    body += banner("Caution: " + what + ": " + with_commas(count));
   for (const std::string& note : summary.notes) body += banner(note);
   body += tracked_section(summary) + clusters(summary) + verdict_tables(summary) + matrix(summary) +
           functions(summary) + traffic_section(summary) + faults(summary) + first_writes(summary) +

@@ -74,14 +74,16 @@ std::string totals(const SuiteSummary& summary) {
 std::string first_write_lines(const SuiteSummary& summary) {
   const std::vector<FirstWriteRow> rows = first_write_rows(summary.first_writes);
   if (rows.empty()) return {};
-  std::string out =
-      fmt::format("\n{:<20} {:>6} {:>8} {:>10} {:>9} {:>9}   election timeouts\n",
-                  "first write after", "since", "times", "median ms", "p95 ms", "max ms");
+  const bool has_timeouts = has_election_timeouts(summary.first_writes);
+  std::string out = fmt::format("\n{:<20} {:>6} {:>8} {:>10} {:>9} {:>9}{}\n", "first write after",
+                                "since", "times", "median ms", "p95 ms", "max ms",
+                                has_timeouts ? "   election timeouts" : "");
   for (const FirstWriteRow& row : rows) {
     const std::vector<std::string>& c = row.cells;
-    out += fmt::format("{:<20} {:>6} {:>8} {:>10} {:>9} {:>9}   {:>6} {:>6} {:>6}{}\n",
-                       shortened(plain(row.kind), 20), c[0], c[1], c[2], c[3], c[4], c[5], c[6],
-                       c[7], c[8].empty() || c[8] == "0" ? "" : "  never " + c[8]);
+    out += fmt::format("{:<20} {:>6} {:>8} {:>10} {:>9} {:>9}", shortened(plain(row.kind), 20),
+                       c[0], c[1], c[2], c[3], c[4]);
+    if (has_timeouts) out += fmt::format("   {:>6} {:>6} {:>6}", c[5], c[6], c[7]);
+    out += c[8].empty() || c[8] == "0" ? "\n" : "  never " + c[8] + "\n";
   }
   return out;
 }
@@ -91,6 +93,8 @@ std::string cautions(const SuiteSummary& summary) {
   for (const auto& [name, counts] : summary.functions) {
     if (counts.ok == 0) out += fmt::format("caution: {} never succeeded\n", plain(name));
   }
+  for (const auto& [what, count] : summary.cautions)
+    out += fmt::format("caution: {}: {}\n", plain(what), with_commas(count));
   std::vector<std::string> idle;
   for (const auto& [kind, counts] : summary.faults) {
     if (counts.drawn > 0 && counts.struck == 0 && !summary.faults_impossible.contains(kind))

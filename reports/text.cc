@@ -179,4 +179,21 @@ std::string counted(std::uint64_t number, std::string_view noun) {
 
 std::string seed_text(std::uint64_t seed) { return fmt::format("0x{:x}", seed); }
 
+std::string shell_options(const std::vector<std::string>& words) {
+  std::string text;
+  for (const std::string& word : words) {
+    // Dashes and an equals sign need no quotes here, as they would in a file name or a command.
+    std::string tame = word;
+    std::ranges::replace_if(
+        tame, [](char c) { return c == '-' || c == '='; }, '_');
+    text += " " + (shell_word(tame) == tame ? word : shell_word(word));
+  }
+  return text;
+}
+
+std::string check_command(std::string_view program, std::string_view file,
+                          const std::vector<std::string>& options) {
+  return std::string(program) + " check " + shell_word(file) + shell_options(options);
+}
+
 }  // namespace plumbline::reports

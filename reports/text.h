@@ -25,6 +25,11 @@ std::string markdown(std::string_view value);
 std::string without_ci_commands(std::string_view lines);
 // A file name as one word of a shell command, which no program takes for an option. "-" stays.
 std::string shell_word(std::string_view value);
+// Options and their values for a shell command, each after a blank.
+std::string shell_options(const std::vector<std::string>& words);
+// "plumbline check FILE --level serializable"
+std::string check_command(std::string_view program, std::string_view file,
+                          const std::vector<std::string>& options);
 // The lines without their ends. The last one may lack its end.
 std::vector<std::string_view> lines_of(std::string_view text);
 // At most `characters_max` characters, the middle given up for an ellipsis.

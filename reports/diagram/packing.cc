@@ -66,16 +66,23 @@ Json packed_faults(const Diagram& diagram) {
 
 Json packed_operations(const Diagram& diagram, const RunFiles& run, TimeWindow part) {
   std::set<std::uint64_t> witness;
-  if (const auto* found = run.finding()) witness = {found->witness.begin(), found->witness.end()};
+  checker::Contrast contrast;
+  if (const auto* found = run.finding()) {
+    witness = {found->witness.begin(), found->witness.end()};
+    contrast = {run.history, found->witness};
+  }
   Json operations = Json::array();
   for (std::size_t i = 0; i < run.history.operations.size(); ++i) {
     const checker::Operation& op = run.history.operations[i];
     if (!part.contains(op.invoked_at) && !witness.contains(i)) continue;
     const std::int64_t took =
         op.returned_at == checker::kNever ? -1 : op.returned_at - op.invoked_at;
+    // The label of the witness has room for what differs.
+    const Json label = witness.contains(i) ? packed_text(short_text(op, contrast), 96)
+                                           : packed_text(short_text(op), 48);
     operations.push_back({i, op.invoked_at, took, diagram.lane_of_operation[i],
-                          outcome_class(op.outcome), witness.contains(i),
-                          packed_text(short_text(op), 48), packed_text(full_text(op), 600)});
+                          outcome_class(op.outcome), witness.contains(i), label,
+                          packed_text(full_text(op), 600)});
   }
   return operations;
 }

@@ -56,13 +56,10 @@ bool decides(const Suspect& suspect) {
   return std::ranges::count(suspect.deeds, Deed::Type::kDecision, &Deed::type) > 0;
 }
 
-// The proof of the failure, if a checker has found it. That of a lost write has another property
-// than the run.
+// The proof of the failure, if a checker has found it.
 const checker::Report* proof_of(const RunFiles& run) {
-  const bool is_checked = std::ranges::any_of(run.reports, [&](const checker::Report& report) {
-    return report.verdict == checker::Verdict::kInvalid && report.property == run.property;
-  });
-  return is_checked ? run.finding() : nullptr;
+  const checker::Report* const finding = run.finding();
+  return finding != nullptr && finding->verdict == checker::Verdict::kInvalid ? finding : nullptr;
 }
 
 class Weighing {

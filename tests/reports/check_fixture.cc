@@ -61,6 +61,7 @@ Report stale_read_report(const History& history, std::uint64_t first) {
   report.key = ops[first].key.str();
   report.topic = "stale-read";
   report.witness = {first, first + 1, first + 2};
+  report.is_proof = true;
   report.from = ops[first].invoked_at;
   report.to = ops[first + 2].returned_at;
   report.steps = 1'234;
@@ -110,6 +111,7 @@ Judged judged_stale_read(const std::string& key) {
   ops.push_back(read(4, key, 7, 12'060'000, 12'063'000));
   Report report = stale_read_report(judged.history, 2);
   report.witness = {2, 4, 5, 6};
+  report.is_proof = true;
   report.from = ops[2].invoked_at;
   report.to = ops[6].returned_at;
   report.sentence = "key " + key +

@@ -176,7 +176,8 @@ TEST(CheckPage, TheWorstOfSeveralFindingsComesFirstAndTheOthersAreListed) {
   std::swap(judged.result.reports[0], judged.result.reports[250]);
   judged.result.reports[0].verdict = Verdict::kUnknown;
   const std::string page = page_of(judged);
-  EXPECT_THAT(page, HasSubstr("INVALID</span> linearizability of key k0</h1>"));
+  EXPECT_EQ(judged.result.finding()->key, "k1");
+  EXPECT_THAT(page, HasSubstr("INVALID</span> linearizability of key k1</h1>"));
   const std::string findings = section_of(page, "findings");
   EXPECT_THAT(findings, HasSubstr("100 of 300 findings are listed."));
   EXPECT_THAT(findings, HasSubstr("<a href=\"#verdict\">1</a>"));

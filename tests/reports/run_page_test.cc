@@ -50,6 +50,29 @@ TEST(RunPage, SaysWhatWentWrong) {
   EXPECT_THAT(wrong, Not(HasSubstr("clock-drift"))) << "it had ended long before";
 }
 
+RunFiles stale_read_run() {
+  const RunDirectory directory;
+  write_stale_read(directory, "k");
+  return load_run_files(directory.path()).value();
+}
+
+TEST(RunPage, WitnessThatWasNotRefusedByItselfIsNotCalledAProof) {
+  RunFiles run = stale_read_run();
+  run.reports[0].is_proof = false;
+  const std::string wrong = section_of(run_page(run), "wrong");
+  EXPECT_THAT(wrong, HasSubstr("These 2 operations show where the violation is"));
+  EXPECT_THAT(wrong, Not(HasSubstr("prove")));
+}
+
+TEST(RunPage, VerdictOfAnInvariantDoesNotBorrowTheWitnessOfAChecker) {
+  RunFiles run = stale_read_run();
+  run.property = "one leader";
+  EXPECT_EQ(run.finding(), nullptr);
+  const std::string wrong = section_of(run_page(run), "wrong");
+  EXPECT_THAT(wrong, Not(HasSubstr("These 2 operations")));
+  EXPECT_THAT(wrong, HasSubstr("Other findings"));
+}
+
 TEST(RunPage, ListsFaultsOperationsTraceAndOverrides) {
   const std::string page = stale_read_page();
   EXPECT_THAT(section_of(page, "faults"), HasSubstr("<td>clock-drift<td>clock<td>n1, n2"));
@@ -103,7 +126,7 @@ TEST(RunPage, LeavesOutOrdersOfOperationsThatTheHistoryDoesNotHave) {
                         "orders":[{"order":[0,77],"fails_at":1,"why":"w"}]}],"faults":[]})");
   const auto page = run_page(directory.path());
   ASSERT_TRUE(page.ok());
-  EXPECT_THAT(page.value(), HasSubstr("This operation proves"));
+  EXPECT_THAT(page.value(), HasSubstr("This operation shows where"));
   EXPECT_THAT(page.value(), Not(HasSubstr("agrees with real time")));
 }
 

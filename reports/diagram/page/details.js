@@ -15,7 +15,7 @@ function titleOf(item) {
     case "arrow":
       return `${item.label} from ${item.sent.lane.name} to ${item.lane.name}${item.mishap && `: ${item.mishap}`}`;
     case "operation":
-      return `#${item.number} of ${item.lane.name}${item.inWitness ? ", part of the proof" : ""}`;
+      return `#${item.number} of ${item.lane.name}${item.inWitness ? ", part of the witness" : ""}`;
     case "fault":
       return item.label;
   }

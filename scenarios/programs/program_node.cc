@@ -53,6 +53,8 @@ void ProgramNode::step(std::string_view message) {
   cluster_.note_step(world_.self, step);
   if (!step.log.empty()) log_text(world_, step.log);
   append_log(log_, step.log);
+  cluster_.refused_write().take_step(cluster_.simulation().name(world_.self), step.log,
+                                     step.stopped.has_value());
   // How far a program gets in an endless step depends on the machine, so its messages are dropped.
   if (step.stopped) return stop(*step.stopped);
   if (is_flooding(step.messages.size())) {

@@ -16,13 +16,6 @@ constexpr int kDepthMax = 100;
 // The library would round an integer of more than 64 bits, so it gets a string that begins so.
 constexpr std::string_view kLongInteger = R"("\u0000integer )";
 
-bool is_long_integer(std::string_view word) {
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(word.begin(), word.end(), number);
-  return error == std::errc::result_out_of_range && end == word.end() && !word.starts_with('0') &&
-         !word.starts_with("-0");
-}
-
 // A string, a number, or one other character.
 std::string_view first_token(std::string_view text) {
   if (text[0] != '"')
@@ -128,6 +121,13 @@ std::string step_line(std::string_view message, const Json& step) {
   if (message.empty()) return text_of(step) + "\n";
   message.remove_suffix(1);
   return std::string(message) + "," + text_of(step).substr(1) + "\n";
+}
+
+bool is_long_integer(std::string_view word) {
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(word.begin(), word.end(), number);
+  return error == std::errc::result_out_of_range && end == word.end() && !word.starts_with('0') &&
+         !word.starts_with("-0");
 }
 
 std::string text_of(const Json& value) {

@@ -52,6 +52,8 @@ std::string line_of(const Message& message);
 // Adds the members of `step`, such as the clocks, after those of the message, which may be empty.
 std::string step_line(std::string_view message, const Json& step);
 
+// Whether the word is an integer that needs more than 64 bits.
+bool is_long_integer(std::string_view word);
 // Unlike the library's dump(), it restores the integers of more than 64 bits that a line had.
 std::string text_of(const Json& value);
 // Short and without control characters, for a sentence.

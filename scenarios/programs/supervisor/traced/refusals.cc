@@ -14,9 +14,6 @@
 namespace plumbline::programs::supervisor {
 namespace {
 
-constexpr const char* kFileAdvice =
-    "files are read-only, so log to stderr and store data with the service `disk`";
-
 // A file that one run writes could change the next run.
 void refuse_change(Program& program, Thread& thread, const Call& call, int path_index) {
   if (program.host != nullptr) return;  // its mounts protect the machine

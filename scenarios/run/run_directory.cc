@@ -62,7 +62,8 @@ Json head(const RunRequest& request, RunVerdict verdict, const std::string& plan
   if (!request.futures.empty()) line["future"] = future_id(request);
   line["verdict"] = name_of(verdict);
   line["options"] = options_json(request.scenario);
-  line["election_timeout_ms"] = request.scenario.cluster.election_timeout_ms.low;
+  if (request.system == nullptr || request.system->has_raft_settings)
+    line["election_timeout_ms"] = request.scenario.cluster.election_timeout_ms.low;
   return line;
 }
 
@@ -106,6 +107,7 @@ void add_counts(Json& line, const RunResult& result) {
   for (const FaultKind kind : result.faults_impossible)
     line["faults_impossible"].push_back(name_of(kind));
   line["first_writes"] = first_writes_json(result.first_writes);
+  if (!result.checked.cautions.empty()) line["cautions"] = result.checked.cautions;
   if (!result.messages.empty()) line["messages"] = result.messages;
   if (!result.requests.empty()) line["requests"] = result.requests;
   for (const auto& [name, times] : result.latencies) line["latencies_us"][name] = in_us(times);
@@ -168,6 +170,7 @@ std::string verdict_json(const RunResult& result, const RunFile& run) {
   verdict["at_ms"] = result.at.ns / 1'000'000;
   verdict["at_event"] = result.at_event;
   verdict["reports"] = parse_json_or_throw<Json>(checker::to_json(result.checked))["reports"];
+  verdict["check_options"] = result.checked.options;
   for (const Stall& stall : result.stalls) {
     verdict["stalls"].push_back(
         {{"kind", stall.kind}, {"node", stall.node.value}, {"text", stall.text}});

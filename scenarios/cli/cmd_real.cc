@@ -182,7 +182,9 @@ class RealJob {
                         request_.scenario.workloads.front().kind == harness::kOwnWorkload;
     return is_own && setup_.server_file
                ? setup_.own_check_command(request_.scenario, request_.seed, directory_)
-               : setup_.check_command(program_.systems, directory_);
+               : reports::check_command(program_.systems.program(),
+                                        (directory_ / "history.jsonl").string(),
+                                        result.checked.options);
   }
 
   const Program& program_;

@@ -52,10 +52,12 @@ RowResult judge(const checker::ManifestRow& row, const std::string& path,
   load.model = row.model;
   load.semantics = row.semantics;
   load.params = row.params;
+  load.workload = row.workload;
   const auto history = checker::load_history_file(path, load);
   checker::CheckOptions options;
   options.model = row.model;
   options.level = row.level;
+  options.workload = row.workload;
   options.step_budget = step_budget;
   const auto params = checker::Params::parse(row.params);
   const auto names = checker::check_names(options);

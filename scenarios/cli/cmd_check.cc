@@ -12,6 +12,7 @@
 #include "checker/check.h"
 #include "checker/excerpt.h"
 #include "checker/formats/load.h"
+#include "checker/initial_value.h"
 #include "checker/verdict/render.h"
 #include "checker/verdict/verdict_json.h"
 #include "nodes/base/json/json.h"
@@ -40,7 +41,7 @@ struct CheckArguments {
   std::string format = "text";
   std::string html;
   std::string edn;
-  std::string own_program;  // the name of a user's program, which may have rules of its own
+  std::string program = "plumbline";  // or a user's, which may have rules of its own
   TerminalOptions terminal;
 };
 
@@ -64,20 +65,51 @@ checker::Result<checker::History> load(const CheckArguments& arguments, const st
   options.model = arguments.options.model;
   options.semantics = arguments.semantics;
   options.params = arguments.params;
+  options.workload = arguments.options.workload;
   options.progress = progress_of(arguments, name);
   return standard_input ? checker::load_history(std::cin, name, options)
                         : checker::load_history_file(path, options);
 }
 
+// Options that may turn the verdict.
+std::vector<std::string> hints_for(const CheckArguments& arguments,
+                                   const checker::CheckResult& result,
+                                   const checker::History& history) {
+  std::vector<std::string> hints;
+  const checker::CheckOptions& options = arguments.options;
+  if (const auto initial = checker::find_likely_initial_value(history, options, result)) {
+    hints.push_back(
+        "if the store began with " + to_text(*initial) + ", pass" +
+        reports::shell_options({"--params", checker::Params{.initial = initial}.text()}));
+  }
+  if (checker::may_be_excerpt(history, options, result))
+    hints.emplace_back(
+        "if the file is only a part of a history, --params excerpt allows earlier writes");
+  if (options.workload.empty() && options.level.empty() && result.model == "counter" &&
+      result.verdict == checker::Verdict::kInvalid)
+    hints.emplace_back(
+        "if reads may lag until the final ones, as in Maelstrom, pass --workload pn-counter");
+  return hints;
+}
+
+// The options of the check are in its result. Those that only the loader needs come first.
+std::string command_of(const CheckArguments& arguments, const std::string& path,
+                       const checker::CheckResult& result) {
+  std::vector<std::string> words;
+  if (!arguments.input.empty()) words = {"--input", arguments.input};
+  if (!arguments.semantics.empty()) words.insert(words.end(), {"--semantics", arguments.semantics});
+  words.insert(words.end(), result.options.begin(), result.options.end());
+  return reports::check_command(arguments.program, path, words);
+}
+
 // Of the file that holds the page; nothing if it was written.
 std::optional<std::string> write_page(const CheckArguments& arguments, const std::string& path,
                                       const checker::CheckResult& result,
-                                      const checker::History& history) {
+                                      const checker::History& history,
+                                      const std::vector<std::string>& hints) {
   std::ofstream out(arguments.html, std::ios::binary);
-  reports::CheckPageOptions page;
-  if (!arguments.own_program.empty()) {
-    page.command = arguments.own_program + " check " + reports::shell_word(path);
-  }
+  const reports::CheckPageOptions page{command_of(arguments, path, result), arguments.program,
+                                       hints};
   out << reports::check_page(result, history, path, page);
   out.close();
   if (out) return std::nullopt;
@@ -85,13 +117,11 @@ std::optional<std::string> write_page(const CheckArguments& arguments, const std
 }
 
 void print(const CheckArguments& arguments, const std::string& path,
-           const checker::CheckResult& result, const checker::History& history) {
+           const checker::CheckResult& result, const checker::History& history,
+           const std::vector<std::string>& hints) {
   if (arguments.format == "text") {
     print_text("%s: %s", path.c_str(), checker::render_text(result, history).c_str());
-    if (checker::may_be_excerpt(history, arguments.options, result)) {
-      std::printf(
-          "  if the file is only a part of a history, --params excerpt allows earlier writes\n");
-    }
+    for (const std::string& hint : hints) print_text("  %s\n", hint.c_str());
   } else if (arguments.histories.size() == 1) {
     std::printf("%s", checker::to_json(result).c_str());
   } else {
@@ -133,10 +163,11 @@ Exit check_one(const CheckArguments& arguments, const std::string& path) {
          path + ": checking " + std::to_string(history.value().operations.size()) + " operations");
   }
   const checker::CheckResult result = checker::check_history(history.value(), arguments.options);
-  print(arguments, path, result, history.value());
+  const std::vector<std::string> hints = hints_for(arguments, result, history.value());
+  print(arguments, path, result, history.value(), hints);
   const Exit exit = worst(exit_of(result.verdict), exported);
   if (!arguments.html.empty()) {
-    if (const auto problem = write_page(arguments, path, result, history.value())) {
+    if (const auto problem = write_page(arguments, path, result, history.value(), hints)) {
       complain(*problem);
       return worst(exit, Exit::kInfrastructure);
     }
@@ -155,6 +186,9 @@ std::optional<std::string> fault_of(CheckArguments& arguments) {
     return "--export-edn needs exactly one HISTORY, not " +
            std::to_string(arguments.histories.size());
   }
+  const checker::CheckOptions& options = arguments.options;
+  if (arguments.histories.empty() && !options.workload.empty())
+    return "--workload does not apply to a manifest; give it a column named workload";
   if (const auto named = checker::check_names(arguments.options); !named) {
     return named.problem().text();
   }
@@ -194,7 +228,9 @@ void add_options(CLI::App& command, CheckArguments& arguments) {
   command.add_option(
       "--model", arguments.options.model,
       "model of the data, such as cas-register (default: from the functions in the history)");
-  command.add_option("--level", arguments.options.level,
+  command.add_option("-w,--workload", arguments.options.workload,
+                     "judge by the rules of this workload of Maelstrom, such as g-counter");
+  command.add_option("--level,--consistency-models", arguments.options.level,
                      "guarantee to check: linearizable, session, serializable, ...");
   command.add_option("--semantics", arguments.semantics,
                      "meaning of some answers: failed-cas-observed, nil-read-unknown, ...");
@@ -225,7 +261,7 @@ void add_options(CLI::App& command, CheckArguments& arguments) {
 void add_check(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<CheckArguments>();
   arguments->options = program.systems.first().check;
-  if (!program.systems.first().program) arguments->own_program = program.systems.program();
+  if (!program.systems.first().program) arguments->program = program.systems.program();
   CLI::App* command = app.add_subcommand(
       "check", "Check recorded histories, of any system (docs/testing/checking.md)");
   add_options(*command, *arguments);

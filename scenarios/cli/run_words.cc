@@ -93,9 +93,20 @@ void add_causes_of_stalls(std::vector<checker::GlossaryEntry>& words) {
 void add_campaign_words(std::vector<checker::GlossaryEntry>& words) {
   words.insert(
       words.end(),
-      {word("identity", "", "what equal failures have in common, also after edits of the code",
+      {word("identity", "fingerprint",
+            "what equal failures have in common, also after edits of the code",
             "It has the system, the verdict, the property and the cause, with slashes between "
             "them. Explain takes a whole identity too."),
+       word("signature", "", "what the failed seeds of one group in a report have in common",
+            "It has the verdict and the property, and for a crash or a stall also what has "
+            "happened. A ledger uses the identity instead. In guided search, a signature is a "
+            "number that sums up a state of the system."),
+       word("caution", "", "something that breaks no rule, but may be a mistake",
+            "For example, a node has never shown writes that another has acknowledged, at a level "
+            "that allows any lag. A caution changes neither the verdict nor the exit status."),
+       word("unsupported-program", "", "the program needs something that the simulator lacks",
+            "The sentence names it, and what to use instead. For example, a node of --bin cannot "
+            "write files, and stores its data with the service disk."),
        word("neighbour", "neighbours, neighbouring-runs",
             "a run with the faults and clients of a failed run, under another seed",
             "A change of timing can make one run pass, but seldom all its reseeded runs."),

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -9,9 +10,9 @@
 
 #include "checker/guarantees/final_reads.h"
 #include "checker/guarantees/split_polls.h"
+#include "checker/maelstrom/lagging_reads.h"
+#include "checker/maelstrom/unseen_writes.h"
 #include "scenarios/programs/checks.h"
-#include "scenarios/programs/lagging_reads.h"
-#include "scenarios/programs/unseen_writes.h"
 #include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::programs {
@@ -45,10 +46,15 @@ class Ending {
     insist(Intent::kRead);
     const NodeId serving = session_.node();
     const std::vector<NodeId> nodes = nodes_from(serving);
-    look_for_unseen_writes(nodes);
+    const TrueTime end_of_lag = deadline_in(kLagMax);
+    wait_for_lag(nodes, end_of_lag, &Ending::look_for_unseen_writes);
     const TrueTime end = deadline_in(kReadingAllMax);
     const Reads all = reads_of_all_keys();
     for (const NodeId node : nodes) read_at(node, all, end);
+    if (is_log()) {
+      for (const NodeId node : nodes) list_offsets_at(node, all, end);
+    }
+    wait_for_lag(nodes, end_of_lag, &Ending::look_for_unshared_writes);
     session_.move_to(serving);
     insist(Intent::kWrite);
     if (workload_.name == "lin-kv") insist(Intent::kSwap);
@@ -96,7 +102,8 @@ class Ending {
   // Earlier reads would help a node that catches up only when it is asked. Only a whole round is
   // marked, because a part of it would make a difference between nodes look like a loss.
   void read_once_at_each_node() {
-    const auto check_early_reads = workload_.model == "set" ? check_early_sets : check_early_sums;
+    const auto check_early_reads =
+        workload_.model == "set" ? checker::check_early_sets : checker::check_early_sums;
     if (check_early_reads(history_)) return;  // the verdict is certain
     const Duration rest = scenario_.program->as_maelstrom ? kRestOfMaelstrom : kLagMax;
     wait(std::max(Duration{}, deadline_in(rest) - cluster_.now()));
@@ -109,18 +116,49 @@ class Ending {
     for (const std::size_t i : round) history_.operations[i].set_note(checker::kFinalRead);
   }
 
-  void look_for_unseen_writes(const std::vector<NodeId>& nodes) {
-    const TrueTime end = deadline_in(kLagMax);
+  // Lets `look` read at each node, with growing pauses, until it finds nothing left to read.
+  void wait_for_lag(const std::vector<NodeId>& nodes, TrueTime end,
+                    bool (Ending::*look)(NodeId, TrueTime)) {
     for (Duration pause = kRetryAfter;; pause = pause * 2) {
       for (const NodeId node : nodes) {
-        Reads reads;
-        for (const auto& [key, unseen] : find_unseen_writes(scenario_, history_))
-          reads.emplace_back(key, unseen.first_offset);
-        if (reads.empty()) return;
-        read_at(node, reads, end);
+        if (!(this->*look)(node, end)) return;
       }
       if (cluster_.now() + pause >= end) return;
       wait(pause);
+    }
+  }
+
+  static Reads reads_of(const checker::UnseenByKey& keys) {
+    Reads reads;
+    for (const auto& [key, unseen] : keys) reads.emplace_back(key, unseen.first_offset);
+    return reads;
+  }
+
+  // These two return false if no node lags.
+  bool look_for_unseen_writes(NodeId node, TrueTime end) {
+    const Reads reads = reads_of(checker::find_unseen_writes(history_, ending_of(scenario_)));
+    if (!reads.empty()) read_at(node, reads, end);
+    return !reads.empty();
+  }
+
+  bool look_for_unshared_writes(NodeId node, TrueTime end) {
+    auto writes = checker::find_unshared_writes(history_, ending_of(scenario_));
+    auto commits = checker::find_unlisted_commits(history_, ending_of(scenario_));
+    if (writes.empty() && commits.empty()) return false;
+    const std::string name = cluster_.simulation().name(node);
+    read_at(node, reads_of(writes[name]), end);
+    list_offsets_at(node, reads_of(commits[name]), end);
+    return true;
+  }
+
+  void list_offsets_at(NodeId node, Reads reads, TrueTime end) {
+    session_.move_to(node);
+    while (!reads.empty() && cluster_.now() < end) {
+      Call list{.name = "list_committed_offsets"};
+      for (; std::ssize(list.arguments) < keys_max_ && !reads.empty(); reads.pop_front())
+        list.arguments.push_back(reads.front().first);
+      cluster_.arrivals().count_final();
+      if (!session_.ask(yield_, list)) return;
     }
   }
 

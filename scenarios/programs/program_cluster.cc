@@ -139,6 +139,7 @@ void ProgramCluster::revise_verdict(scenarios::RunResult& result) const {
     replace_verdict(result, result.verdict, "vacuous",
                     "the nodes ran without any request; raise --rate to test them");
   if (failure_) judge_failure(*failure_, result);
+  refused_write_.revise_verdict(result);
 }
 
 }  // namespace plumbline::programs

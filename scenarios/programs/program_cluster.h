@@ -7,6 +7,7 @@
 
 #include "scenarios/programs/arrivals.h"
 #include "scenarios/programs/failure.h"
+#include "scenarios/programs/refused_write.h"
 #include "scenarios/programs/router.h"
 #include "scenarios/run/sim_cluster.h"
 
@@ -25,6 +26,7 @@ class ProgramCluster final : public scenarios::SimCluster {
   Arrivals& arrivals() { return arrivals_; }
   // Of one key of kafka: the answered sends, and the polls with records.
   checker::History& history_of_log(const std::string& key) { return logs_[key]; }
+  RefusedWrite& refused_write() { return refused_write_; }
   std::uint64_t futures_begun() const { return futures_begun_; }
   void count_probe(const std::string& name) { ++probes_[name]; }
   // Keeps what the step has read from the machine, and a hash of its log.
@@ -64,6 +66,7 @@ class ProgramCluster final : public scenarios::SimCluster {
   std::map<NodeId, std::uint64_t> log_hashes_;
   std::string refusal_;
   std::optional<Failure> failure_;
+  RefusedWrite refused_write_;
 };
 
 }  // namespace plumbline::programs

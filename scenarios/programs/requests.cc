@@ -122,9 +122,14 @@ Result<Value> read_value(const WorkloadInfo& workload, const Operation& call, co
     return read_integer(body, field);
   if (!body.contains(field)) return needs(std::string("the member ") + field);
   const Json& any = body[field];
-  if (any.is_string()) return Value(any.get<std::string>());
-  // The list keeps the id 1.5 apart from the id "1.5".
-  return integer_of(any) ? Value(*integer_of(any)) : Value(Value::List{text_of(any)});
+  if (integer_of(any)) return Value(*integer_of(any));
+  // An integer of more than 64 bits becomes its digits, as in a history of Jepsen. A list keeps
+  // other ids apart from the strings that spell them: 1.5 from "1.5".
+  const std::string text = text_of(any);
+  if (is_long_integer(text)) return Value(text);
+  if (any.is_string() && !is_long_integer(any.get<std::string>()))
+    return Value(any.get<std::string>());
+  return Value(Value::List{text});
 }
 
 // In lin-kv, two of the errors show the state of the key.

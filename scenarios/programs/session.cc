@@ -44,8 +44,7 @@ bool Session::ask(Yield& yield, const Call& call) {
   if (last().outcome != checker::Outcome::kOk) return false;
   if (workload_.name != "kafka") return true;
   for (const Operation& part : split_poll(last())) {
-    if (part.function == checker::Function::kSend || last_polled(part) >= 0)
-      cluster_.history_of_log(part.key.str()).operations.push_back(part);
+    if (last_polled(part) >= 0) cluster_.history_of_log(part.key.str()).operations.push_back(part);
   }
   return true;
 }
@@ -77,10 +76,7 @@ bool Session::fetch_offsets(Yield& yield, const Value::List& keys) {
   if (!ask(yield, {.arguments = keys, .name = "list_committed_offsets"})) return false;
   for (const Value& pair : last().results) {
     const std::string key(pair.list()[0].text());
-    const std::int64_t offset = pair.list()[1].number();
-    if (const auto sentence = check_committed(cluster_.history_of_log(key), key, offset))
-      cluster_.recorder().object("committed-offset", *sentence);
-    offsets_.emplace(key, std::max<std::int64_t>(0, offset));
+    offsets_.emplace(key, std::max<std::int64_t>(0, pair.list()[1].number()));
   }
   return true;
 }

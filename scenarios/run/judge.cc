@@ -29,6 +29,16 @@ void take(RunResult& result, RunVerdict verdict, const Violation& violation) {
   result.nodes = violation.nodes;
 }
 
+// The property identifies a failure while its run is shrunk, and a shorter run may no longer prove
+// a loss. So a lost write keeps the property of the check that it breaks.
+std::string broken_property(const checker::Report& finding, const checker::CheckResult& checked) {
+  if (finding.property != checker::kLostWrite) return finding.property;
+  const auto broken = std::ranges::find_if(checked.reports, [](const checker::Report& report) {
+    return report.verdict == checker::Verdict::kInvalid && report.property != checker::kLostWrite;
+  });
+  return broken == checked.reports.end() ? finding.property : broken->property;
+}
+
 }  // namespace
 
 RunResult SimRun::judge() {
@@ -82,20 +92,15 @@ void SimRun::decide(RunResult& result) const {
   for (const auto& violation : {cluster_.violation(), cluster_.memory().violation()}) {
     if (violation) return take(result, RunVerdict::kViolation, *violation);
   }
-  for (const checker::Report& report : result.checked.reports) {
-    if (report.verdict != checker::Verdict::kInvalid || report.property == checker::kLostWrite)
-      continue;
-    // The property stays that of the broken check. It identifies the failure when the run is
-    // shrunk, and a shorter run may no longer prove the loss.
-    const checker::Report* const loss = checker::find_loss(result.checked.reports);
-    const checker::Report& shown = loss != nullptr ? *loss : report;
-    const TrueTime at{shown.to};
+  const checker::Report* const finding = result.checked.finding();
+  if (finding != nullptr && finding->verdict == checker::Verdict::kInvalid) {
+    const TrueTime at{finding->to};
     return take(result, RunVerdict::kViolation,
-                {.property = report.property,
-                 .sentence = shown.sentence,
+                {.property = broken_property(*finding, result.checked),
+                 .sentence = finding->sentence,
                  .at = at,
                  .event = cluster_.event_recorded_at(at),
-                 .cause = report.topic.empty() ? gist_of(report.sentence) : report.topic});
+                 .cause = finding->topic.empty() ? gist_of(finding->sentence) : finding->topic});
   }
   if (const auto& objection = cluster_.recorder().objection()) {
     const auto& [property, sentence, at] = *objection;
@@ -115,12 +120,11 @@ void SimRun::decide(RunResult& result) const {
     return take(result, RunVerdict::kLiveness, *unserved);
   }
   if (uncaused_) return take(result, RunVerdict::kLiveness, *uncaused_);
-  for (const checker::Report& report : result.checked.reports) {
-    if (report.verdict != checker::Verdict::kUnknown) continue;
+  if (finding != nullptr) {
     result.verdict = RunVerdict::kIndeterminate;
-    result.property = report.property;
-    result.sentence = report.sentence;
-    if (report.property == "judgeable" && result.functions.empty())
+    result.property = finding->property;
+    result.sentence = finding->sentence;
+    if (finding->property == "judgeable" && result.functions.empty())
       result.sentence += "; add a workload that reads and writes";
     return;
   }

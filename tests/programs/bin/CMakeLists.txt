@@ -1,6 +1,7 @@
 plumbline_script(clauses $<TARGET_FILE:plumbline>)
 plumbline_script(commands $<TARGET_FILE:plumbline> CASES Commands Help Long)
 plumbline_script(mistakes $<TARGET_FILE:plumbline>)
+plumbline_script(verdicts $<TARGET_FILE:plumbline> CASES Check Sim)
 plumbline_script(workloads $<TARGET_FILE:plumbline> CASES Short Long)
 plumbline_script(inputs $<TARGET_FILE:plumbline> CASES Reuse Nights)
 plumbline_script(checkouts $<TARGET_FILE:plumbline> CASES Nodes Servers)

@@ -22,7 +22,8 @@ class Case(unittest.TestCase):
         variables = {"PATH": f"/usr/bin:{os.environ['PATH']}", "PLUMBLINE_EXPLAIN": "0", **more}
         done = subprocess.run([support.given.plumbline, *words], cwd=self.folder / cwd, text=True,
                               env=variables, capture_output=True, check=False)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        if code is not None:
+            self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
     def sim(self, node, options, code=0):

@@ -2,7 +2,7 @@
 
 #include "checker/maelstrom/lagging_reads.h"
 
-// The names that release 0.5.0 had here.
+// The rules for sets and counters, which the ending of a run needs too.
 namespace plumbline::programs {
 
 using checker::check_early_sets;

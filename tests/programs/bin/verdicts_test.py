@@ -94,10 +94,11 @@ class Check(Pages):
             (self.folder / "h.edn").write_text(edn(history), "utf-8")
             options = [dice.choice(words) for words in choices if dice.random() < 0.5]
             told = self.plumbline("check", "h.edn", "--html=p.html", *options, code=None)
-            again, *of_witness = self.commands("p.html")
+            commands = self.commands("p.html")
+            again = [command for command in commands if "h.edn" in command][-1]
             self.assertEqual(self.plumbline(*again, code=None), told)
             verdicts.add(told.split(": ")[1])
-            for command in of_witness:
+            for command in (one for one in commands if "witness.jsonl" in one):
                 file = re.search(r'x-ndjson;base64,([^"]*)', self.text("p.html"))[1]
                 (self.folder / "witness.jsonl").write_bytes(base64.b64decode(file))
                 self.plumbline(*command, code=1)

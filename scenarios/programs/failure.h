@@ -1,34 +1,11 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
+#include "scenarios/programs/failures/failure.h"
 #include "scenarios/programs/protocol.h"
-#include "scenarios/run/run_result.h"
 
 namespace plumbline::programs {
-
-// Why a node has ended its run.
-struct Failure {
-  scenarios::RunVerdict verdict = scenarios::RunVerdict::kCrash;
-  std::string property;  // the same in all runs with this cause
-  std::string sentence;
-  std::string node;
-  std::string last_output = {};
-};
-
-// Keeps the end of a node's stderr in `log`.
-void append_log(std::string& log, std::string_view text);
-// Its last lines, indented and without control characters.
-std::string last_lines_of(std::string_view log);
-
-Failure failure_of(const std::string& node, const Stopped& stopped, std::string_view log);
-
-void replace_verdict(scenarios::RunResult& result, scenarios::RunVerdict verdict,
-                     const std::string& property, std::string sentence);
-// For a run that has ended early, because of an interrupt or of this failure.
-void judge_interrupted(scenarios::RunResult& result);
-void judge_failure(const Failure& failure, scenarios::RunResult& result);
 
 // The likely reason why a node does not answer, and what to do. `last` ended its latest step.
 std::string explain_silence(const Done& last);

@@ -10,6 +10,7 @@
 
 #include "nodes/base/result.h"
 #include "reports/json_fields.h"
+#include "scenarios/programs/failures/stopped.h"
 
 // The lines of Maelstrom's protocol, and of lockstep: docs/testing/node-protocol.md.
 namespace plumbline::programs {
@@ -33,13 +34,6 @@ struct Done {
   std::string unfinished = {};  // output that lacks its newline
   bool is_of_supervisor = false;
   std::vector<std::string> inputs = {};  // the paths that the program has used for the first time
-};
-
-// Takes the place of Done if the program cannot go on.
-struct Stopped {
-  std::string kind;  // exit, killed, hang, protocol, refused, cannot-start or cannot-trace
-  std::string text;
-  std::vector<std::string> inputs = {};  // as in Done
 };
 
 using Line = std::variant<Message, Done, Stopped>;

@@ -7,7 +7,7 @@
 #include "real/harness/server/declarations.h"
 #include "scenarios/client/recorder.h"
 #include "scenarios/nemesis/nemesis.h"
-#include "scenarios/programs/failure.h"
+#include "scenarios/programs/failures/failure.h"
 #include "scenarios/run/run_result.h"
 
 // The parts of a script's verdict that its worlds, or the runs of real stores, need too.

@@ -1,0 +1,15 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace plumbline::programs {
+
+// Why a program cannot go on. In a step, it takes the place of Done.
+struct Stopped {
+  std::string kind;  // exit, killed, hang, protocol, refused, cannot-start or cannot-trace
+  std::string text;
+  std::vector<std::string> inputs = {};  // as in Done
+};
+
+}  // namespace plumbline::programs

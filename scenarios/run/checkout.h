@@ -21,7 +21,7 @@ ProgramSpec in_folder(ProgramSpec program, const std::string& folder);
 // "./node.py" for an absolute path into the current folder; any other word stays.
 std::string relative_to_current_folder(const std::string& word);
 
-// What a verdict is about: "BUG=forgets server.sh in /home/me/toy".
+// What a verdict is about: "BUG=forgets server.sh in /src/toy".
 std::string describe_program(const ProgramSpec& program);
 
 }  // namespace plumbline::scenarios

@@ -4,6 +4,8 @@
 #include <cctype>
 #include <sstream>
 
+#include "checker/verdict/loss.h"
+
 namespace plumbline::scenarios {
 namespace {
 
@@ -89,6 +91,19 @@ std::string kind_of_death(std::string_view verdict, std::string_view property) {
 
 std::string identity_of(const Scenario& scenario, const std::string& kind) {
   return kind.empty() ? kind : scenario.system + "/" + kind;
+}
+
+// The property identifies a failure while its run is shrunk, and a shorter run may no longer prove
+// a loss. So a lost write keeps the property of the check that it breaks.
+Violation violation_of(const checker::Report& finding, const checker::CheckResult& checked) {
+  const auto broken = std::ranges::find_if(checked.reports, [](const checker::Report& report) {
+    return report.verdict == checker::Verdict::kInvalid && report.property != checker::kLostWrite;
+  });
+  const bool is_loss = finding.property == checker::kLostWrite && broken != checked.reports.end();
+  return {.property = is_loss ? broken->property : finding.property,
+          .sentence = finding.sentence,
+          .at = TrueTime{finding.to},
+          .cause = finding.topic.empty() ? gist_of(finding.sentence) : finding.topic};
 }
 
 }  // namespace plumbline::scenarios

@@ -20,4 +20,7 @@ std::string identity_of(const Scenario& scenario, const std::string& kind);
 // The first words of a sentence, without numbers, names of nodes and quoted values.
 std::string gist_of(std::string_view sentence);
 
+// The failure of a run whose leading finding this is, simulated or real. It has no event.
+Violation violation_of(const checker::Report& finding, const checker::CheckResult& checked);
+
 }  // namespace plumbline::scenarios

@@ -29,16 +29,6 @@ void take(RunResult& result, RunVerdict verdict, const Violation& violation) {
   result.nodes = violation.nodes;
 }
 
-// The property identifies a failure while its run is shrunk, and a shorter run may no longer prove
-// a loss. So a lost write keeps the property of the check that it breaks.
-std::string broken_property(const checker::Report& finding, const checker::CheckResult& checked) {
-  if (finding.property != checker::kLostWrite) return finding.property;
-  const auto broken = std::ranges::find_if(checked.reports, [](const checker::Report& report) {
-    return report.verdict == checker::Verdict::kInvalid && report.property != checker::kLostWrite;
-  });
-  return broken == checked.reports.end() ? finding.property : broken->property;
-}
-
 }  // namespace
 
 RunResult SimRun::judge() {
@@ -94,13 +84,9 @@ void SimRun::decide(RunResult& result) const {
   }
   const checker::Report* const finding = result.checked.finding();
   if (finding != nullptr && finding->verdict == checker::Verdict::kInvalid) {
-    const TrueTime at{finding->to};
-    return take(result, RunVerdict::kViolation,
-                {.property = broken_property(*finding, result.checked),
-                 .sentence = finding->sentence,
-                 .at = at,
-                 .event = cluster_.event_recorded_at(at),
-                 .cause = finding->topic.empty() ? gist_of(finding->sentence) : finding->topic});
+    Violation violation = violation_of(*finding, result.checked);
+    violation.event = cluster_.event_recorded_at(violation.at);
+    return take(result, RunVerdict::kViolation, violation);
   }
   if (const auto& objection = cluster_.recorder().objection()) {
     const auto& [property, sentence, at] = *objection;

@@ -168,20 +168,6 @@ bool is_of_disk(scenarios::FaultKind kind) {
          family_of(kind) == scenarios::FaultFamily::kDisk;
 }
 
-// The property identifies a failure while its run is shrunk, and a shorter run may no longer prove
-// a loss. So a lost write keeps the property of the check that it breaks.
-scenarios::Violation violation_of(const checker::Report& finding,
-                                  const checker::CheckResult& checked) {
-  const auto broken = std::ranges::find_if(checked.reports, [](const checker::Report& report) {
-    return report.verdict == checker::Verdict::kInvalid && report.property != checker::kLostWrite;
-  });
-  const bool is_loss = finding.property == checker::kLostWrite && broken != checked.reports.end();
-  return {.property = is_loss ? broken->property : finding.property,
-          .sentence = finding.sentence,
-          .at = TrueTime{finding.to},
-          .cause = finding.topic.empty() ? scenarios::gist_of(finding.sentence) : finding.topic};
-}
-
 bool has_failed(const RunResult& result) {
   return result.verdict != RunVerdict::kPass && result.verdict != RunVerdict::kIndeterminate;
 }
@@ -220,7 +206,7 @@ void decide(const RunEnd& end, const scenarios::Recorder& recorder, RunResult& r
   if (end.failure && end.failure->verdict == RunVerdict::kInfrastructure)
     return programs::judge_failure(*end.failure, result);
   if (found != nullptr && found->verdict == checker::Verdict::kInvalid)
-    return give(RunVerdict::kViolation, violation_of(*found, result.checked));
+    return give(RunVerdict::kViolation, scenarios::violation_of(*found, result.checked));
   if (const auto& objection = recorder.objection())
     return give(RunVerdict::kViolation, {objection->property, objection->sentence, objection->at});
   if (end.failure) return programs::judge_failure(*end.failure, result);

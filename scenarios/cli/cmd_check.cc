@@ -3,7 +3,6 @@
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <fstream>
 #include <iostream>
 #include <new>
@@ -21,6 +20,7 @@
 #include "scenarios/cli/check_manifest.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/edn_export.h"
+#include "scenarios/cli/shared_options.h"
 #include "scenarios/cli/terminal.h"
 
 namespace plumbline::cli {
@@ -46,7 +46,7 @@ struct CheckArguments {
 };
 
 void tell(const CheckArguments& arguments, const std::string& line) {
-  if (arguments.terminal.progress != "none") std::fprintf(stderr, "%s\n", line.c_str());
+  if (arguments.terminal.progress != "none") print_note("%s\n", line.c_str());
 }
 
 checker::Progress progress_of(const CheckArguments& arguments, const std::string& name) {
@@ -123,13 +123,13 @@ void print(const CheckArguments& arguments, const std::string& path,
     print_text("%s: %s", path.c_str(), checker::render_text(result, history).c_str());
     for (const std::string& hint : hints) print_text("  %s\n", hint.c_str());
   } else if (arguments.histories.size() == 1) {
-    std::printf("%s", checker::to_json(result).c_str());
+    print_json_text(checker::to_json(result));
   } else {
     // One line for each history, so that the output of many is JSON lines.
     nlohmann::ordered_json line;
     line["file"] = path;
     line["result"] = parse_json_or_throw<nlohmann::ordered_json>(checker::to_json(result));
-    std::printf("%s\n", dump_json_lossy(line).c_str());
+    print_json_text(dump_json_lossy(line) + "\n");
   }
 }
 
@@ -228,10 +228,14 @@ void add_options(CLI::App& command, CheckArguments& arguments) {
   command.add_option(
       "--model", arguments.options.model,
       "model of the data, such as cas-register (default: from the functions in the history)");
-  command.add_option("-w,--workload", arguments.options.workload,
-                     "judge by the rules of this workload of Maelstrom, such as g-counter");
-  command.add_option("--level,--consistency-models", arguments.options.level,
-                     "guarantee to check: linearizable, session, serializable, ...");
+  command
+      .add_option(all_names_of("--workload"), arguments.options.workload,
+                  "judge by the rules of this workload of Maelstrom, such as g-counter")
+      ->transform(workload_for_nodes);
+  command
+      .add_option(all_names_of("--level"), arguments.options.level,
+                  "guarantee to check: linearizable, session, serializable, ...")
+      ->transform(level_named);
   command.add_option("--semantics", arguments.semantics,
                      "meaning of some answers: failed-cas-observed, nil-read-unknown, ...");
   command.add_option(

@@ -1,7 +1,6 @@
 // plumbline explain: what a word of a verdict or a report means.
 
 #include <algorithm>
-#include <cstdio>
 #include <deque>
 #include <sstream>
 
@@ -96,12 +95,12 @@ void list_topics(const Dictionary& dictionary, bool is_json) {
       topics.push_back(entry_json(entry));
     return print_json({{"topics", topics}});
   }
-  std::printf("%s\nRuns, campaigns and properties of the stores\n",
-              checker::list_of_topics().c_str());
+  print_text("%s\nRuns, campaigns and properties of the stores\n",
+             checker::list_of_topics().c_str());
   for (const checker::GlossaryEntry& entry : dictionary.listed()) {
     std::string line(entry.name);
     line.resize(std::max<std::size_t>(line.size() + 2, 20), ' ');
-    std::fputs(checker::wrapped(line.append(entry.line), 2, 20).c_str(), stdout);
+    print_text("%s", checker::wrapped(line.append(entry.line), 2, 20).c_str());
   }
 }
 
@@ -113,7 +112,7 @@ Exit explain(const Program& program, const std::string& topic, bool is_json) {
   }
   if (topic == "faults") {
     if (is_json) print_json({{"name", topic}, {"text", scenarios::describe_all()}});
-    if (!is_json) std::printf("%s", scenarios::describe_all().c_str());
+    if (!is_json) print_text("%s", scenarios::describe_all().c_str());
     return Exit::kPassed;
   }
   const auto found = dictionary.find(topic);
@@ -130,7 +129,7 @@ Exit explain(const Program& program, const std::string& topic, bool is_json) {
   if (is_json) print_json(entry_json(*found.front()));
   for (std::size_t i = 0; !is_json && i < found.size(); ++i) {
     const std::string one = i == 0 && text ? text.value() : checker::explain_entry(*found[i]);
-    std::printf("%s%s", i == 0 ? "" : "\n", one.c_str());
+    print_text("%s%s", i == 0 ? "" : "\n", one.c_str());
   }
   return Exit::kPassed;
 }

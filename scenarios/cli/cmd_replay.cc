@@ -82,11 +82,15 @@ TrueTime failure_time(const scenarios::RunResult& result) {
   return result.at == TrueTime{} ? result.ended : result.at;
 }
 
-// Null unless operations of the clients prove the failure.
+// Null unless a checker has given the verdict, and has operations that show it.
 const checker::Report* witnessed_finding(const scenarios::RunResult& result) {
   const checker::Report* const finding = result.checked.finding();
-  const bool is_verdict = finding != nullptr && finding->property == result.property &&
-                          result.verdict == scenarios::RunVerdict::kViolation;
+  // The run of a lost write has the property of another report.
+  const bool is_verdict =
+      result.verdict == scenarios::RunVerdict::kViolation &&
+      std::ranges::any_of(result.checked.reports, [&](const checker::Report& one) {
+        return one.verdict == checker::Verdict::kInvalid && one.property == result.property;
+      });
   return is_verdict && !finding->witness.empty() ? finding : nullptr;
 }
 

@@ -374,11 +374,12 @@ Exit run_bin(const Program& program, const SimArguments& arguments,
 }
 
 void add_campaign_options(CLI::App* command, const Program& program, SimArguments* arguments,
- const std::string& default_seeds) {
+                          const std::string& default_seeds) {
   command
       ->add_option_function<std::string>(
           all_names_of("--seeds"),
-          [arguments](const std::string& text) { arguments->seeds = text; }, "number of seeds, or a range A..B that includes both")
+          [arguments](const std::string& text) { arguments->seeds = text; },
+          "number of seeds, or a range A..B that includes both")
       ->default_str(default_seeds);
   command->add_option("--seed", arguments->seed,
                       "run only this seed: decimal, 0x and hexadecimal, or a commit hash");

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "checker/history/workloads.h"
 #include "nodes/base/assert.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/base/typed_text.h"
@@ -56,17 +57,6 @@ constexpr SharedOption kSharedOptions[] = {
     {"--format", "", "", kResultsTask, "json is for scripts"},
 };
 
-// The name for servers, and that for the nodes of --bin. The first row that has a name counts.
-constexpr std::pair<std::string_view, std::string_view> kWorkloadNames[] = {
-    {"register", "lin-kv"},
-    {"set", "g-set"},
-    {"set", "broadcast"},
-    {"counter", "g-counter"},
-    {"counter", "pn-counter"},
-    {"list-append", "txn-list-append"},
-    {"rw-register", "txn-rw-register"},
-    {"log", "kafka"}};
-
 constexpr std::pair<std::string_view, std::string_view> kLevelNames[] = {
     {"strong-serializable", "strict-serializable"},
     {"conflict-serializable", "serializable"},
@@ -91,17 +81,17 @@ std::string all_names_of(std::string_view name) {
 }
 
 std::string workload_for_nodes(const std::string& name) {
-  for (const auto& [of_servers, of_nodes] : kWorkloadNames) {
-    if (name == of_servers) return std::string(of_nodes);
+  for (const checker::MaelstromWorkload& one : checker::kMaelstromWorkloads) {
+    // A broadcast is a set too, but has requests of its own.
+    if (!name.empty() && one.generator == name && one.name != "broadcast")
+      return std::string(one.name);
   }
   return name;
 }
 
 std::string workload_for_servers(const std::string& name) {
-  for (const auto& [of_servers, of_nodes] : kWorkloadNames) {
-    if (name == of_nodes) return std::string(of_servers);
-  }
-  return name;
+  const auto found = checker::find_workload(name);
+  return found && !found.value()->generator.empty() ? std::string(found.value()->generator) : name;
 }
 
 std::string level_named(std::string name) {

@@ -13,8 +13,9 @@ import support
 from support.program import SKIPPED
 
 # Only root can test as another user. That user gets a copy of the program, which it can read.
-OTHER_USER = "setpriv --reuid=65534 --regid=65534 --clear-groups".split() if os.getuid() == 0 else []
-IN_CI = {"PATH": "/nowhere/bin:/usr/bin:/bin", "HOME": "/home/runner"}
+NOBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups"
+OTHER_USER = NOBODY.split() if os.getuid() == 0 else []
+IN_CI = {"PATH": "/nowhere/bin:/usr/bin:/bin", "HOME": "/runner"}
 
 
 class AnyMode:

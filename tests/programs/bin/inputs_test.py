@@ -1,4 +1,4 @@
-"""A verdict is about the program that the user has now: inputs_test.py PLUMBLINE [Reuse | Nights]."""
+"""A verdict is about the user's present program: inputs_test.py PLUMBLINE [Reuse | Nights]."""
 
 import json
 import py_compile

@@ -174,8 +174,9 @@ class Builds(OneNode):
         self.run_node()
         first = self.folder
         self.setUp()
-        self.write()
         self.assertIn("identical to the recorded", self.plumbline("replay", first / RUN, code=1))
+        self.write()
+        self.assertIn("./node.py has changed", self.plumbline("replay", first / RUN))
         shutil.copy(first / RUN / "run.json", self.folder)
         self.assertIn("by another build", self.plumbline("replay", "run.json"))
 

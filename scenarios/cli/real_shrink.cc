@@ -102,8 +102,8 @@ class RealShrinker {
     std::error_code ignored;
     fs::remove_all(kept_, ignored);
     fs::rename(trial_, kept_, ignored);
-    file.replay =
-        reports::check_command(systems_.program(), kept_ / "history.jsonl", result.checked.options);
+    file.replay = reports::check_command(systems_.program(), (kept_ / "history.jsonl").string(),
+                                         result.checked.options);
     status_ = scenarios::write_run_directory(kept_, file, result, nullptr);
     if (status_) status_ = setup_.save(kept_);
     page_ = write_run_page(kept_);

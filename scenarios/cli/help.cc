@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -113,10 +114,9 @@ class HelpByTask final : public CLI::Formatter {
  public:
   std::string make_help(const CLI::App* command, std::string name,
                         CLI::AppFormatMode mode) const override {
-    const auto has = [&](const char* option) {
-      return command->get_option_no_throw(option) != nullptr;
-    };
-    const bool has_tasks = has("--seeds") && (has("SCENARIO") || has("--bin"));
+    // The others have few options. The last one is `maelstrom test`.
+    const bool has_tasks =
+        std::set<std::string>{"sim", "real", "test"}.contains(command->get_name());
     const bool is_brief = has_tasks && mode != CLI::AppFormatMode::All;
     std::string usage = CLI::detail::trim_copy(make_usage(command, ""));
     usage.insert(usage.find(':') + 1, " " + name);

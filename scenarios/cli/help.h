@@ -5,7 +5,7 @@
 namespace plumbline::cli {
 
 // Gives this command and those below it --help-all, and a help without the types of the parser.
-// For a command that runs seeds, --help then has only the common options, on one screen.
+// For sim, real and maelstrom test, --help then has only the common options, on one screen.
 // REQUIRES: all options have been added.
 void add_help(CLI::App& command);
 

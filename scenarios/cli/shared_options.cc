@@ -24,7 +24,7 @@ constexpr SharedOption kSharedOptions[] = {
     {"SCENARIO", "", "", kSubjectTask, "scenario files, or folders of them"},
     {"--bin", "", "PROGRAM", kSubjectTask, "a node that speaks Maelstrom's protocol"},
     {"--server", "", "SCRIPT", kSubjectTask, "the script and client of any server"},
-    {"--target", "", "HOST:PORT,...", kSubjectTask, "servers that run already"},
+    {"--target", "", "ADDRESS,...", kSubjectTask, "servers that run already"},
     {"--launch", "", "COMMAND", kSubjectTask, nullptr},
     {"--workload", "-w", "NAME", kLoadTask, "such as register, set or list-append"},
     {"--nodes", "-n,--node-count,--node", "N", kLoadTask, "number of nodes"},

@@ -20,6 +20,8 @@ class CommandLine(installed.Case):
     def commands(self, *path):
         """(path, options, subcommands) of the command and of all below it, as --help shows them."""
         text = self.call(*path, "--help").stdout
+        if "--help-all" in text:
+            text = self.call(*path, "--help-all").stdout
         own, _, below = text.partition("\nSubcommands:\n")
         options = [name for names in re.findall(r"^  (-\S+)", own, re.M)
                    for name in re.findall(r"--?\w[\w-]*", re.sub(r"\{.*?\}", "", names))]

@@ -89,7 +89,7 @@ def check_usage(command, dev, program):
         return ""
     if subcommand == ["maelstrom"]:
         subcommand = words[words.index("maelstrom"):][:2]
-    help_ = subprocess.run([program, *subcommand, "--help"], capture_output=True, text=True,
+    help_ = subprocess.run([program, *subcommand, "--help-all"], capture_output=True, text=True,
                           check=False, timeout=SECONDS_MAX)
     if help_.returncode != 0:
         return f"plumbline has no command {subcommand[0]}"

@@ -58,7 +58,7 @@ class Commands(Maelstrom):
                          {(f"n{i}", f"c{i}") for i in range(1, 6)})
         (line,) = self.results("out/echo")
         self.assertEqual((line["requests"]["sent"], line["faults"]), (5 * 60, {}))
-        self.assertIn("to test with some, pass --nemesis partition", told)
+        self.assertIn("to test with some, pass --faults partition", told)
 
     def test_a_node_gets_only_the_faults_that_are_named(self):
         once = "broadcast wrong --node-count 3 --time-limit 20 --rate 10"
@@ -66,7 +66,7 @@ class Commands(Maelstrom):
         told = self.maelstrom(f"{once} --nemesis partition --test-count 9", code=1)
         self.assertNotIn("did not name", told)
         told = self.sim(NODES, "--lockstep -w broadcast --max-failures 1 -- broadcast wrong", 1)
-        self.assertRegex(told, "passes without faults that you did not name: .*--nemesis none")
+        self.assertRegex(told, "passes without faults that you did not name: .*--faults none")
 
     def test_faults_begin_and_end_in_turn(self):
         self.maelstrom("echo --rate 0 --nemesis partition,pause --nemesis-interval 1", code=4)
@@ -92,10 +92,10 @@ class Commands(Maelstrom):
         self.single("echo", "assert name == 'a'", "--concurrency 50 --rate 1", 0, "sim --nodes a")
 
     def test_a_wrong_option_is_named(self):
-        for options, advice in (("--nodes 3", "--node-count"), ("--nodes a,a", "twice"),
+        for options, advice in (("--nodes 3,4", "neither a number nor a name"), ("--nodes a,a", "twice"),
                                 ("--nodes c1", "a client"), ("--nemesis loss", "sim --bin"),
                                 ("--time-limt 3", "did you mean --time-limit"),
-                                ("--nemesis kill --nemesis-interval nan", "--nemesis-interval")):
+                                ("--nemesis kill --nemesis-interval nan", "--fault-interval nan")):
             self.assertIn(advice, self.maelstrom(f"echo {options}", code=2))
 
     def test_free_clients_keep_the_rate_and_otherwise_a_caution_follows(self):

@@ -146,10 +146,12 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
   return server;
 }
 
+// A setup that leaves temporary files, such as a socket, may have started something for the seeds.
 void run_setup(PreparedServer& server) {
   std::map<NodeId, harness::ChildOptions> setups;
   for (const scenarios::Server& one : server.addresses) {
-    setups[one.node] = server.command(one.node, harness::kSetUp);
+    setups[one.node] =
+        server.command(one.node, harness::kSetUp + std::string("\n[ -z \"$(ls $TMPDIR)\" ]"));
     setups[one.node].environment = harness::member_variables(server.addresses, one.node);
   }
   Errands errands;

@@ -159,7 +159,7 @@ def check_dead_files(tree_):
         reads_all = "testdata" in sources and re.search("directory_iterator|SCRIPT_SUITE", sources)
         stem = name.rpartition("/")[2].partition(".")[0]
         # A test puts the names of a release's files together from its commit.
-        if not reads_all and re.sub(r".*-(?=[0-9a-f]{7}$)", "", stem) not in sources:
+        if not reads_all and re.sub(r".*-(?=[0-9a-f]{7,8}$)", "", stem) not in sources:
             findings.append(f"{path}: no test names it")
     with_cmake = {path.rpartition("/")[0] for path in tree_.paths("CMakeLists.txt")}
     for path in tree_.paths(".cc"):

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "checker/check.h"
 #include "real/harness/server/declarations.h"
 #include "scenarios/client/recorder.h"
 #include "scenarios/nemesis/nemesis.h"

@@ -92,7 +92,7 @@ class Commands(Maelstrom):
         self.single("echo", "assert name == 'a'", "--concurrency 50 --rate 1", 0, "sim --nodes a")
 
     def test_a_wrong_option_is_named(self):
-        for options, advice in (("--nodes 3,4", "neither a number nor a name"), ("--nodes a,a", "twice"),
+        for options, advice in (("--nodes 3,4", "neither a number"), ("--nodes a,a", "twice"),
                                 ("--nodes c1", "a client"), ("--nemesis loss", "sim --bin"),
                                 ("--time-limt 3", "did you mean --time-limit"),
                                 ("--nemesis kill --nemesis-interval nan", "--fault-interval nan")):

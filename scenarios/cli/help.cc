@@ -130,7 +130,8 @@ class HelpByTask final : public CLI::Formatter {
     if (is_brief)
       return head + sections.text("") + "--help-all has all options, and their other names.\n";
     std::vector<const CLI::Option*> options = command->get_options();
-    std::ranges::stable_partition(options, &CLI::Option::get_positional);
+    std::stable_partition(options.begin(), options.end(),
+                          [](const CLI::Option* one) { return one->get_positional(); });
     for (const CLI::Option* const option : options) {
       if (option->get_group().empty() || (has_tasks && shared_row_of(*option) != nullptr)) continue;
       const bool is_plain = CLI::detail::to_lower(option->get_group()) == "options";

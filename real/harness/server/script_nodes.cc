@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <csignal>
-#include <ranges>
 
 #include "real/harness/server/script_phases.h"
 #include "real/harness/server/script_run.h"
@@ -110,7 +109,9 @@ bool ScriptRun::refuses_clients(NodeId node) const {
   if (!script_.is_ready(node)) return true;
   if (world_.store != nullptr) return !world_.store->has_recovered();
   const std::string name = scenarios::name_of(node);
-  for (const checker::Operation& op : std::views::reverse(world_.recorder.history().operations)) {
+  const std::vector<checker::Operation>& operations = world_.recorder.history().operations;
+  for (auto last = operations.rbegin(); last != operations.rend(); ++last) {
+    const checker::Operation& op = *last;
     if (op.returned_at != checker::kNever && op.server() == name)
       return op.outcome != checker::Outcome::kOk;
   }

@@ -148,10 +148,11 @@ TEST(Contrasts, ReadsOfTransactionsThatDisagreeShowWhere) {
 }
 
 TEST(Params, TextIsReadAgainAsTheSame) {
-  for (const char* words : {"", "init=\"7\"", "init=nil,excerpt,durable=no",
-                            "total=5,negative=allowed,independent-keys=no,accounts=3",
-                            "quiet-from=1,catch-up=2,lease-bound=3,cache-bound=4,drift=5,"
-                            "available-ppm=6,disturbed=n1+n2"})
+  constexpr const char* kOfSimulatedRun =
+      "quiet-from=1,catch-up=2,lease-bound=3,cache-bound=4,drift=5,available-ppm=6,disturbed=n1+n2";
+  for (const char* words :
+       {"", "init=\"7\"", "init=nil,excerpt,durable=no",
+        "total=5,negative=allowed,independent-keys=no,accounts=3", kOfSimulatedRun})
     EXPECT_EQ(Params::parse(words).value().text(), words);
 }
 

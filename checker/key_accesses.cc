@@ -82,7 +82,8 @@ class AccessCollector {
   void add_change(const mvcc::KvRequest& asked) {
     const bool puts = asked.kind == mvcc::RequestKind::kPut;
     if (puts) write(asked.keys.key, asked.value);
-    if (puts ? asked.lease == 0 : asked.kind != mvcc::RequestKind::kDelete) return;
+    const bool may_have_lease = asked.lease != 0 || asked.ignore_lease;
+    if (puts ? !may_have_lease : asked.kind != mvcc::RequestKind::kDelete) return;
     for (const std::string_view key : keys_in(asked.keys)) write(key, Value());
   }
 

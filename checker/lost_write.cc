@@ -27,6 +27,12 @@ constexpr std::int64_t kBeforeAll = -1;
 // For each change that has one: a later change that has used its revision, or a lower one, again.
 using Reuses = std::map<const Request*, const Request*>;
 
+bool may_keep_revision(Function function) {
+  using enum Function;
+  return function == kLeaseGrant || function == kLeaseKeepAlive || function == kLeaseRevoke ||
+         function == kCompact;
+}
+
 Reuses find_reuses(std::span<const Request> requests) {
   Reuses reuses;
   std::multimap<std::int64_t, const Request*> standing;  // By revision.
@@ -35,7 +41,7 @@ Reuses find_reuses(std::span<const Request> requests) {
     if (op.outcome != Outcome::kOk || !op.revision) continue;
     const bool wrote = op.function == Function::kKv
                            ? mvcc::wrote(mvcc::parse_response(op.results[0]))
-                           : effect_of(op) == Effect::kSome;
+                           : effect_of(op) == Effect::kSome && !may_keep_revision(op.function);
     // The revisions of transactions only order the versions of each key.
     if (!wrote || op.function == Function::kTxn) continue;
     auto at = standing.lower_bound(*op.revision);

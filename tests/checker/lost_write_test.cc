@@ -80,6 +80,17 @@ TEST(LostWrite, DataThatMayHaveBeenDeletedIsNeitherLostNorCorrect) {
   }
 }
 
+TEST(LostWrite, APutThatKeepsItsLeaseEndsWithIt) {
+  EXPECT_FALSE(
+      is_called_lost("c1 lease-grant(7 1) -> 7 1; c1 kv([put a 1 [lease 7]]) -> [put nil] @2;"
+                     "c1 kv([put a 2 [ignore_lease true]]) -> [put nil] @3;" +
+                     kEmptyRangeOfA));
+}
+
+TEST(LostWrite, AGrantDoesNotUseARevisionAgain) {
+  EXPECT_FALSE(is_called_lost(kPutOfA + kEmptyRangeOfA + "c1 lease-grant(7 1) -> 7 1 @2;"));
+}
+
 TEST(LostWrite, IsNeverFoundInTheHistoryOfACorrectStore) {
   for (std::uint64_t seed = 0; seed < 300; ++seed) {
     Dice dice(seed);

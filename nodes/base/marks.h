@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string_view>
+#include <type_traits>
 
 // Marks tell the simulator where it may make a run harder. A mark needs no World and no
 // declaration, and does nothing unless a fault of the run picks it:
@@ -39,6 +40,12 @@ inline void may_stall(Yield& yield, std::string_view name) {
 // answer is false once the faults have ended.
 inline bool unusual(std::string_view name) {
   return simulator::unusual != nullptr && simulator::unusual(name);
+}
+
+// A limit that no run has the data to reach is `low` on the unusual path. Each call decides anew.
+template <class Number>
+Number limit(std::string_view name, Number usual, std::type_identity_t<Number> low) {
+  return unusual(name) ? low : usual;
 }
 
 // Whether to go on as if the call that has just ended had timed out, so that its outcome is

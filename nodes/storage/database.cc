@@ -9,6 +9,7 @@
 #include <rocksdb/table.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdlib>
 #include <vector>
 
@@ -149,11 +150,42 @@ std::string damaged_tables(Database& database, const rocksdb::Options& options) 
   return found;
 }
 
+// At a start, RocksDB reports its tables as missing if it cannot list its folder, and its options
+// as invalid if it cannot open CURRENT. This notices such failures.
+class WatchedFiles final : public rocksdb::FileSystemWrapper {
+ public:
+  using FileSystemWrapper::FileSystemWrapper;
+  const char* Name() const override { return "plumbline.watched"; }
+  bool has_failed() const { return has_failed_; }
+
+  rocksdb::IOStatus GetChildren(const std::string& path, const rocksdb::IOOptions& options,
+                                std::vector<std::string>* names,
+                                rocksdb::IODebugContext* debug) override {
+    return note(target()->GetChildren(path, options, names, debug));
+  }
+  rocksdb::IOStatus NewRandomAccessFile(const std::string& path,
+                                        const rocksdb::FileOptions& options,
+                                        std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
+                                        rocksdb::IODebugContext* debug) override {
+    return note(target()->NewRandomAccessFile(path, options, file, debug));
+  }
+
+ private:
+  rocksdb::IOStatus note(rocksdb::IOStatus status) {
+    if (status.IsIOError() && !status.IsPathNotFound()) has_failed_ = true;
+    return status;
+  }
+
+  std::atomic<bool> has_failed_ = false;
+};
+
 Result<std::shared_ptr<Database>> open_on(World& world, std::string path,
                                           const std::shared_ptr<rocksdb::FileSystem>& files,
                                           const EngineOptions& options) {
   const auto database = std::make_shared<Database>(world, std::move(path));
-  database->env = make_env(world, kOpenNeedsOptionsFile ? keep_options_in_memory(files) : files);
+  const auto watched = std::make_shared<WatchedFiles>(files);
+  database->env =
+      make_env(world, kOpenNeedsOptionsFile ? keep_options_in_memory(watched) : watched);
   const rocksdb::Options all = options_of(options, *database);
   database->cache = all.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>()->block_cache;
   database->options = options;
@@ -167,6 +199,7 @@ Result<std::shared_ptr<Database>> open_on(World& world, std::string path,
     return database;
   }
   Error error = status_of(done, database->path).error();
+  if (watched->has_failed() && error.code != Errc::kNoSpace) error.code = Errc::kIo;
   if (error.code == Errc::kCorrupt) {
     const std::string tables = damaged_tables(*database, all);
     if (!tables.empty()) error.detail += "; damaged files:" + tables;

@@ -9,6 +9,7 @@
 #include "nodes/fiber/fiber.h"
 #include "nodes/storage/states.h"
 #include "nodes/storage/status.h"
+#include "nodes/world/exists.h"
 
 namespace plumbline::storage {
 namespace {
@@ -239,7 +240,7 @@ class PortFileSystem final : public rocksdb::FileSystem {
                            std::unique_ptr<rocksdb::FSWritableFile>* result,
                            IODebugContext*) override {
     const IOStatus made = create(path, result);
-    if (made.ok() || !exists(path)) return made;
+    if (made.ok() || !find(path).ok()) return made;
     // A start that was interrupted has left this file behind.
     const Status removed = disk_.remove(at_once(), clean(path));
     return removed ? create(path, result) : io_status_of(removed);
@@ -251,11 +252,15 @@ class PortFileSystem final : public rocksdb::FileSystem {
   }
 
   IOStatus FileExists(const std::string& path, const IOOptions&, IODebugContext*) override {
-    return exists(path) ? IOStatus::OK() : IOStatus::NotFound(path);
+    const IOStatus found = find(path);
+    // RocksDB fails an assertion after an error for its archive of logs, which never exists here.
+    return path.ends_with("/archive") ? IOStatus::NotFound(path) : found;
   }
   IOStatus IsDirectory(const std::string& path, const IOOptions&, bool* is_directory,
                        IODebugContext*) override {
-    *is_directory = disk_.list(at_once(), clean(path)).ok();
+    const Result<bool> found = folder_exists(at_once(), disk_, clean(path));
+    if (!found) return io_status_of(found.error());
+    *is_directory = *found;
     return IOStatus::OK();
   }
   IOStatus GetChildren(const std::string& path, const IOOptions&, std::vector<std::string>* result,
@@ -361,9 +366,11 @@ class PortFileSystem final : public rocksdb::FileSystem {
     *result = std::make_unique<ManifestFile>(std::move(*content));
     return IOStatus::OK();
   }
-  bool exists(const std::string& path) {
-    return disk_.open(at_once(), clean(path), OpenMode::kRead).ok() ||
-           disk_.list(at_once(), clean(path)).ok();
+  // RocksDB begins a new database if it does not find the file CURRENT.
+  IOStatus find(const std::string& path) {
+    const Result<bool> is_file = was_found(disk_.open(at_once(), clean(path), OpenMode::kRead));
+    if ((is_file && *is_file) || disk_.list(at_once(), clean(path))) return IOStatus::OK();
+    return is_file ? IOStatus::NotFound(path) : io_status_of(is_file.error());
   }
 
   Disk& disk_;

@@ -3,6 +3,8 @@
 #include <iterator>
 #include <utility>
 
+#include "nodes/base/marks.h"
+
 namespace plumbline::storage {
 namespace {
 
@@ -61,7 +63,8 @@ void Layer::write(BytesView key, std::optional<BytesView> value) {
   uncommitted_.push_back(new (memory) Write{nullptr, ++written_, value});
   unsorted_.push_back({key.size(), uncommitted_.back()});
   unsorted_keys_ += key;
-  if (unsorted_keys_.size() >= kUnsortedKeyBytesMax) sort_in();
+  if (unsorted_keys_.size() >= marks::limit("engine.sort_early", kUnsortedKeyBytesMax, 0))
+    sort_in();
 }
 
 void Layer::sort_in() const {

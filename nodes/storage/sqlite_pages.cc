@@ -7,6 +7,7 @@
 #include "nodes/fiber/fiber.h"
 #include "nodes/storage/nameless.h"
 #include "nodes/storage/states.h"
+#include "nodes/world/exists.h"
 
 namespace plumbline::storage {
 namespace {
@@ -112,14 +113,21 @@ Status PageFile::sync() {
   return done ? disk_.sync_directory(Yield::never(), parent_of(path_)) : done;
 }
 
+Result<bool> find_half_copy(Disk& disk, const std::string& path) {
+  return was_found(disk.open(Yield::never(), path + kChangingSuffix, OpenMode::kRead));
+}
+
 bool is_half_copied(Disk& disk, const std::string& path) {
-  return disk.open(Yield::never(), path + kChangingSuffix, OpenMode::kRead).ok();
+  const Result<bool> found = find_half_copy(disk, path);
+  return !found || *found;
 }
 
 Status check_database_files(Disk& disk, const std::string& path) {
   std::vector<std::string> needed{path};
+  const Result<bool> is_half = find_half_copy(disk, path);
+  if (!is_half) return is_half.error();
   // Otherwise the Raft log has all that a missing write-ahead log had.
-  if (is_half_copied(disk, path)) needed.push_back(path + "-wal");
+  if (*is_half) needed.push_back(path + "-wal");
   for (const std::string& file : needed) {
     const auto bytes = file_bytes(Yield::never(), disk, file);
     if (!bytes) return bytes.error();

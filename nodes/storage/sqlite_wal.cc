@@ -6,6 +6,7 @@
 
 #include "nodes/base/hex.h"
 #include "nodes/base/little_endian.h"
+#include "nodes/base/marks.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/fiber/fiber.h"
 
@@ -204,8 +205,10 @@ Status WalFile::check_synced_frames() {
   if (!end) return end.error();
   if (*end >= synced) return {};
   is_dropped_ = true;
+  const Result<bool> is_half = find_half_copy(disk_, path_.substr(0, path_.rfind('-')));
+  if (!is_half) return is_half.error();
   // The database has none of these frames or all of them, so it is whole without the log.
-  if (!is_half_copied(disk_, path_.substr(0, path_.rfind('-')))) return {};
+  if (!*is_half) return {};
   return Error{Errc::kCorrupt, path_ + " is damaged after byte " + std::to_string(*end), true};
 }
 
@@ -216,7 +219,8 @@ Status WalFile::finish_frame() {
   end_.pass(frame);
   const std::uint32_t pages = __builtin_bswap32(load<std::uint32_t>(frame + kCommitInFrame));
   const bool commits = pages != 0;
-  if (!commits && unwritten_.size() < kUnwrittenBytesMax) return {};
+  if (!commits && unwritten_.size() < marks::limit("sqlite.write_early", kUnwrittenBytesMax, 0))
+    return {};
   Status written = OverflowingFile::write(end_.offset - unwritten_.size(), unwritten_);
   unwritten_.clear();
   if (!written || !commits) return written;

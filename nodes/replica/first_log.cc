@@ -10,6 +10,7 @@
 #include "nodes/replica/recovery.h"
 #include "nodes/replica/replica.h"
 #include "nodes/replica/snapshot_meta.h"
+#include "nodes/world/exists.h"
 
 namespace plumbline::replica {
 namespace {
@@ -133,7 +134,10 @@ Status write_empty_log(World& world, const ReplicaOptions& options) {
 Result<raft::GroupIdentity> begin_restore(World& world, const ReplicaOptions& options) {
   Yield& yield = Yield::never();
   if (const Status is_new = check_has_no_log(world.disk); !is_new) return is_new.error();
-  if (world.disk.list(yield, Group::snapshot_directory(options.group))) {
+  const Result<bool> is_used =
+      folder_exists(yield, world.disk, Group::snapshot_directory(options.group));
+  if (!is_used) return is_used.error();
+  if (*is_used) {
     return Error{
         Errc::kInvalid,
         "the data directory has files of another store, or of an interrupted restore; name "

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "nodes/base/marks.h"
 #include "nodes/replica/hosting.h"
 
 namespace plumbline::replica {
@@ -82,7 +83,8 @@ void HostedGroups::apply_loop(Yield& yield) {
   std::vector<GroupId> applied;
   while (const std::optional<GroupId> id = node_->to_apply.pop(yield)) {
     const bool again = std::find(applied.begin(), applied.end(), *id) != applied.end();
-    if (again || applied.size() == kBatchesAtOnce || pause > Duration{}) {
+    if (again || applied.size() >= marks::limit("hosted.one_batch", kBatchesAtOnce, 1) ||
+        pause > Duration{}) {
       world.tasks.sleep_until(yield, world.clock.now() + pause);
       applied.clear();
     }

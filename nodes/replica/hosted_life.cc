@@ -5,6 +5,7 @@
 #include <charconv>
 #include <string_view>
 
+#include "nodes/base/marks.h"
 #include "nodes/replica/hosted_groups.h"
 #include "nodes/replica/hosting.h"
 #include "nodes/replica/lost_files.h"
@@ -86,7 +87,8 @@ void HostedGroups::receive_for_unknown(NodeId from, PeerMessage&& message) {
     }
   }
   m->entries = {};  // as a heartbeat it takes little memory
-  if (early_.size() == kEarlyMessagesMax) early_.erase(early_.begin());
+  if (early_.size() >= marks::limit("hosted.one_early_message", kEarlyMessagesMax, 1))
+    early_.erase(early_.begin());
   early_.insert_or_assign(id, std::pair(from, std::move(message)));
 }
 

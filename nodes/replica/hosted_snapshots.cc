@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/hosting.h"
 #include "nodes/world/space.h"
@@ -62,7 +63,8 @@ LogIndex HostedGroup::needed_by_followers(LogIndex saved) const {
 }
 
 void HostedGroup::send_snapshot(const raft::Message& message) {
-  if (node_.sending.size() >= kSendingMax && !node_.sending.contains(options().group)) {
+  if (node_.sending.size() >= marks::limit("hosted.one_transfer", kSendingMax, 1) &&
+      !node_.sending.contains(options().group)) {
     return unsent_snapshots_.push_back(message.to);
   }
   if (!snapshots().outbox()) {

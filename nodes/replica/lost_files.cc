@@ -8,6 +8,7 @@
 #include "nodes/raft/quorum.h"
 #include "nodes/replica/group.h"
 #include "nodes/world/aside.h"
+#include "nodes/world/exists.h"
 
 namespace plumbline::replica {
 namespace {
@@ -64,7 +65,9 @@ Status check_state_exists(Yield& yield, Disk& disk, const ReplicaOptions& option
 // The folder of the snapshots is made when the first segment is durable.
 Status check_log_exists(Yield& yield, Disk& disk, const std::string& directory, GroupId group) {
   const std::string snapshots = Group::snapshot_directory(group);
-  if (!disk.list(yield, snapshots)) return {};
+  const Result<bool> had_log = folder_exists(yield, disk, snapshots);
+  if (!had_log) return had_log.error();
+  if (!*had_log) return {};
   auto names = disk.list(yield, directory);
   if (!names && names.error().code != Errc::kNotFound) return names.error();
   // With its record, the log reports the missing segment by name.

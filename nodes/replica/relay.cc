@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/why.h"
 #include "nodes/replica/connection.h"
 #include "nodes/world/address.h"
 #include "nodes/world/node_streams.h"
@@ -61,9 +62,14 @@ wire::ClientReply Relay::call(Yield& yield, const client::Server& leader,
       channel->call(yield, request, now + wait, now + std::min(wait / 2, kRelayConnectMax));
   if (attempt.result == client::Attempt::Result::kSilent)
     return reply_to(request.id(), wire::ClientReply::UNKNOWN);
-  if (attempt.result == client::Attempt::Result::kNotSent)
-    return reply_to(request.id(), wire::ClientReply::NOT_LEADER);
+  if (attempt.result == client::Attempt::Result::kNotSent) {
+    wire::ClientReply reply = reply_to(request.id(), wire::ClientReply::NOT_LEADER);
+    reply.set_detail(because(why::kHindered, "this member cannot connect to the leader"));
+    return reply;
+  }
   world_.trace.reached(kRelayed);
+  // Each takes the place of a client at the leader, so only one outlasts a burst.
+  if (running_.used() == 1) idle_.clear();
   idle_.push_back(std::move(channel));
   return std::move(attempt.reply);
 }

@@ -11,6 +11,7 @@
 #include "nodes/replica/lost_files.h"
 #include "nodes/replica/port_observer.h"
 #include "nodes/world/aside.h"
+#include "nodes/world/exists.h"
 
 namespace plumbline::replica {
 namespace {
@@ -254,7 +255,9 @@ bool Replica::recover_groups(Yield& yield) {
 Status Replica::rename_old_directory(Yield& yield) {
   if (groups_.count(GroupId(1)) != 0 || !log_.is_on_disk()) return {};
   const std::string own = Group::snapshot_directory(first_->options().group);
-  if (world_.disk.list(yield, own)) return {};
+  const Result<bool> is_renamed = folder_exists(yield, world_.disk, own);
+  if (!is_renamed) return is_renamed.error();
+  if (*is_renamed) return {};
   const Status renamed = world_.disk.rename(yield, kSnapshotDirectory, own);
   if (renamed) return world_.disk.sync_directory(yield, "");
   return renamed.error().code == Errc::kNotFound ? Status() : renamed;
@@ -306,7 +309,9 @@ bool Replica::is_whole() const {
 
 // What was set aside goes only when other members have replaced it. A failure costs only space.
 void Replica::clear_aside(Yield& yield) {
-  if (!log_.is_on_disk() || !world_.disk.list(yield, kAsideDirectory)) return;
+  if (!log_.is_on_disk()) return;
+  const Result<bool> has_aside = folder_exists(yield, world_.disk, kAsideDirectory);
+  if (has_aside && !*has_aside) return;
   if (core()->configuration().seats.size() == 1) return;
   do {
     world_.tasks.sleep_until(yield, world_.clock.now() + kClearAsideEvery);

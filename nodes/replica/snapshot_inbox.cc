@@ -112,7 +112,13 @@ void SnapshotInbox::take(Yield& yield, const SnapshotChunk& chunk) {
   if (!kept) return give_up(chunk, kept.error());
   answer(chunk, SnapshotVerdict::kGoOn);
   const bool same = receiver_.content() != nullptr && *receiver_.content() == chunk.content;
-  if (durable_ && same && chunk.message) ports_.deliver(*chunk.message);
+  if (!durable_ || !same || !chunk.message) return;
+  ports_.deliver(*chunk.message);
+  if (!ports_.went_without || !ports_.went_without(chunk.content.index)) return;
+  // The file would stay until the next snapshot. One of the same entry waits for this task.
+  const Status removed = store_.remove(yield, {chunk.content.index, chunk.content.term});
+  forget();
+  if (!removed && removed.error().code != Errc::kNotFound) ports_.failed(removed.error());
 }
 
 Status SnapshotInbox::begin(Yield& yield, const SnapshotChunk& chunk) {

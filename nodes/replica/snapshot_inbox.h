@@ -31,6 +31,8 @@ class SnapshotInbox {
     UniqueFunction<void(const Error&)> failed;
     // Optional: called before a file is begun.
     UniqueFunction<Status(Yield& yield)> prepare;
+    // Optional: whether the core has committed this entry from its own log, without the snapshot.
+    UniqueFunction<bool(LogIndex)> went_without = {};
   };
 
   SnapshotInbox(World& world, log::SnapshotStore& store, ReplicaId self, Ports ports);

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "nodes/base/marks.h"
-#include "nodes/base/why.h"
 #include "nodes/replica/group.h"
 #include "nodes/replica/snapshot_file.h"
 #include "nodes/replica/snapshot_meta.h"
@@ -136,8 +135,9 @@ void Snapshots::snapshot_loop(Yield& yield) {
   for (bool uses_reserve = false;;) {
     wanted_.wait(yield);
     wanted_.clear();
-    const bool is_forced = for_space_ || for_segment_ || core().snapshot().index < for_stop_;
-    if (is_due() && !is_forced) marks::begin_job("a snapshot", why::kLongLog);
+    // The trailing entries alone can keep the log at its limit. No entry would then be accepted, so
+    // no further snapshot would become due.
+    if (group_.log_is_long() && !is_due()) leave_oldest_segment();
     const bool renews = !is_due() && std::exchange(renew_, false);
     const Status taken = is_due() || renews ? take_snapshot(yield) : Status();
     const bool had_reserve = std::exchange(uses_reserve, false);
@@ -428,6 +428,9 @@ SnapshotInbox::Ports Snapshots::inbox_ports() {
     const bool is_needless = group_.applied() >= now.index;
     if (incoming_ && (is_needless || incoming_->first != log::SnapshotId{now.index, now.term}))
       incoming_.reset();
+  };
+  in.went_without = [this](LogIndex index) {
+    return group_.core() != nullptr && core().commit() >= index && core().snapshot().index < index;
   };
   in.no_space = [this] { log_.want_space(); };
   in.failed = [this](const Error& error) {

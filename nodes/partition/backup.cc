@@ -55,7 +55,9 @@ class WholeBackup {
   }
 
   Result<bool> add_page(Yield& yield, const backup::TakeRecord& add) {
-    if (context_.world.clock.now() > kept_at_ + kKeepPinsEvery) send_to_nodes(mkv::Call::KEEP_PINS);
+    if (context_.world.clock.now() >
+        kept_at_ + marks::limit("partition.keep_pins_early", kKeepPinsEvery, Duration()))
+      send_to_nodes(mkv::Call::KEEP_PINS);
     const Status added = add_rows(yield, pins_[range_], add);
     if (added && range_ < pins_.size()) return true;
     send_to_nodes(mkv::Call::DROP_PINS);

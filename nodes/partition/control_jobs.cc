@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/base/why.h"
 
 namespace plumbline::partition {
@@ -149,7 +150,8 @@ Service::Answer ControlJobs::describe(Yield& yield, placement::Range range) cons
       continue;
     }
     *found.add_partitions() = std::move(one);
-    if (found.partitions().size() % kListedAtOnce == 0) context_.pause(yield, milliseconds(1));
+    if (found.partitions().size() % marks::limit("partition.short_listing", kListedAtOnce, 1) == 0)
+      context_.pause(yield, milliseconds(1));
   }
   return found;
 }

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/fiber/read_in_room.h"
 #include "nodes/fiber/write_window.h"
 #include "nodes/partition/service.h"
@@ -141,7 +142,8 @@ class DataService final : public Service {
     Bytes key = request.key();
     do {
       key = (*found.add_partitions() = directory_.describe(key)).end();
-    } while (!key.empty() && found.partitions_size() < kLocatedMax);
+    } while (!key.empty() &&
+             found.partitions_size() < marks::limit("partition.short_location", kLocatedMax, 1));
     return found;
   }
 
@@ -177,7 +179,8 @@ class DataService final : public Service {
       return reply;
     context_.world.trace.reached(kForwarded);
     reply = router_.send(yield, call, deadline);
-    if (!context_.options.gateway)
+    // A node that has just started may know no partition yet.
+    if (!context_.options.gateway && directory_.group_of(call.key()))
       *reply.mutable_response()->mutable_partition() = directory_.describe(call.key());
     return reply;
   }

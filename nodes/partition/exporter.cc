@@ -12,6 +12,7 @@
 #include "nodes/partition/host/reader.h"
 #include "nodes/partition/state_store/files.h"
 #include "nodes/storage/states.h"
+#include "nodes/world/exists.h"
 
 namespace plumbline::partition {
 namespace {
@@ -37,7 +38,8 @@ std::string export_path(const std::string& name) {
 
 // A crash may have left a part of a snapshot, which can be as large as its partition.
 Exporter::Exporter(Context& context, Reads& reads) : context_(context), reads_(reads) {
-  if (!context.world.disk.list(Yield::never(), kPartialFolder)) return;
+  const Result<bool> is_left = folder_exists(Yield::never(), context.world.disk, kPartialFolder);
+  if (is_left && !*is_left) return;
   context.world.tasks.spawn("export", [this](Yield& yield) {
     const fiber::Lock lock(writing_, yield);
     static_cast<void>(storage::remove_folder(yield, context_.world.disk, kPartialFolder));
@@ -78,7 +80,7 @@ mkv::Reply Exporter::begin_writing(Yield& yield, Reading at, const std::string& 
                                                " bytes, without a slash or a leading dot");
   }
   const std::string node = "node " + std::to_string(context_.world.self.value);
-  if (open_.size() >= kExportsMax)
+  if (open_.size() >= marks::limit("partition.one_export", kExportsMax, 1))
     return make_reply(mkv::Reply::EXHAUSTED, node + " is writing " + std::to_string(kExportsMax) +
                                                  because(why::kHindered, " snapshots; try again"));
   if (open_.contains(name) || context_.world.disk.list(yield, export_path(name)) ||

@@ -1,10 +1,9 @@
 #include "nodes/partition/healer.h"
+#include "nodes/base/marks.h"
 
 #include <cstddef>
 #include <optional>
 #include <utility>
-
-#include "nodes/base/why.h"
 
 namespace plumbline::partition {
 namespace {
@@ -89,7 +88,9 @@ void Healer::report_few_copies() {
 void Healer::begin_rebuilds() {
   const auto jobs = static_cast<std::size_t>(context_.registry().state().jobs_size());
   const placement::Members members = context_.committed_members();
-  for (std::size_t left = damaged_.size(); left > 0 && jobs + beginning_.size() < kRebuildsMax;
+  for (std::size_t left = damaged_.size();
+       left > 0 &&
+       jobs + beginning_.size() < marks::limit("partition.one_rebuild", kRebuildsMax, 1);
        --left) {
     const auto next = damaged_.upper_bound(last_begun_);
     const GroupId group = last_begun_ = next == damaged_.end() ? *damaged_.begin() : *next;
@@ -123,7 +124,6 @@ void Healer::rebuild(Yield& yield, GroupId group) {
   if (!job) return;
   ++load_.replicas[job->replicas().rbegin()->node()];
   context_.world.trace.reached(kRebuilds);
-  marks::begin_job("a rebuild", why::kReplicaLost);
   mkv::Call call;
   call.set_group(kRegistryGroup.value);
   call.mutable_command()->set_kind(mkv::Command::BEGIN_JOB);

@@ -1,5 +1,6 @@
 #include "nodes/partition/pins.h"
 
+#include "nodes/base/marks.h"
 #include "nodes/base/why.h"
 #include "nodes/partition/host/reader.h"
 
@@ -41,7 +42,8 @@ mkv::Reply Pins::answer(Yield& yield, GroupId group, const mkv::Call& call, Inst
 
 mkv::Reply Pins::pin(Yield& yield, GroupId group, const std::string& name, Instant deadline) {
   if (!context_.parts->leads(group)) return make_reply(mkv::Reply::ELSEWHERE);
-  if (!backups_.contains(name) && backups_.size() >= kPinnedBackupsMax)
+  if (!backups_.contains(name) &&
+      backups_.size() >= marks::limit("partition.one_backup", kPinnedBackupsMax, 1))
     return make_reply(mkv::Reply::EXHAUSTED,
                       because(why::kHindered, "too many backups are open; try again later"));
   // The pause ends by itself if the node that makes the backup fails.

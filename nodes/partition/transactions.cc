@@ -77,7 +77,9 @@ void Transactions::run(Yield& yield, two_phase::Coordinator& coordinator, Instan
 }
 
 void Transactions::complete(GroupId group, Bytes id, two_phase::Coordinator coordinator) {
-  if (coordinator.done() || completing_.size() >= kCompletingMax) return;
+  if (coordinator.done() ||
+      completing_.size() >= marks::limit("partition.no_completion", kCompletingMax, 0))
+    return;
   const auto entry = completing_.emplace(group, std::move(id));
   if (!entry.second) return;
   context_.world.tasks.spawn(

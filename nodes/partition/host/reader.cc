@@ -1,4 +1,5 @@
 #include "nodes/partition/host/reader.h"
+#include "nodes/base/marks.h"
 
 namespace plumbline::partition {
 
@@ -15,7 +16,8 @@ Result<pipeline::Rows> read_rows(Yield& yield, state_store::View& view, const mk
     if (!stored) return stored.error();
     if (*stored) rows.emplace(key, decode_row(key, **stored, with_value));
     if (*stored && with_value) bytes += (*stored)->size();
-    if (functions == nullptr || bytes < kDropEveryBytes) continue;
+    if (functions == nullptr || bytes < marks::limit("partition.drop_early", kDropEveryBytes, 0))
+      continue;
     pipeline::drop_needless_values(command, rows, *functions);
     bytes = 0;
   }

@@ -135,7 +135,8 @@ class CachedStore final : public StateStore {
   }
 
   void write_cache(Yield& yield, const Writes& writes) {
-    if (cache_ != nullptr && cache_->bytes() > bytes_max_) empty_cache(yield);
+    if (cache_ != nullptr && cache_->bytes() >= marks::limit("partition.cache_full", bytes_max_, 0))
+      empty_cache(yield);
     if (const auto cache = cache_; cache && !commit_to(yield, *cache, writes)) give_up_cache();
   }
 

@@ -6,8 +6,8 @@
 #include <optional>
 #include <utility>
 
-#include "nodes/base/why.h"
 #include "nodes/partition/state_store/stores.h"
+#include "nodes/world/exists.h"
 #include "nodes/world/space.h"
 
 namespace plumbline::state_store {
@@ -79,7 +79,9 @@ class EngineStore final : public StateStore {
       : world_(world), options_(with_key_filter(options)) {}
 
   Status open(Yield& yield) override {
-    if (world_.disk.list(yield, kBackupFolder))
+    const Result<bool> has_backup = folder_exists(yield, world_.disk, kBackupFolder);
+    if (!has_backup) return has_backup.error();
+    if (*has_backup)
       return Error{Errc::kInvalid,
                    "this node keeps its state in memory; start it with --state-store memory"};
     engine_.reset();
@@ -102,7 +104,6 @@ class EngineStore final : public StateStore {
 
   void free_space(const std::function<bool()>& is_wanted) override {
     if (!is_wanted() || std::exchange(is_rewriting_, true)) return;
-    marks::begin_job("to rewrite its tables", why::kDiskFull);
     world_.tasks.spawn("rewrite tables", [this, is_wanted](Yield& yield) {
       while ((rewrite_from_ || has_erased_) && is_wanted()) {
         if (rewrite_next_table(yield) && rewrite_from_) continue;

@@ -11,6 +11,7 @@
 #include "nodes/partition/state_store/records.h"
 #include "nodes/partition/state_store/stores.h"
 #include "nodes/storage/states.h"
+#include "nodes/world/exists.h"
 
 namespace plumbline::state_store {
 namespace {
@@ -47,7 +48,9 @@ class MemoryStore final : public StateStore {
 
   Status open(Yield& yield) override {
     Disk& disk = world_.disk;
-    if (disk.list(yield, kEngineFolder))
+    const Result<bool> has_engine = folder_exists(yield, disk, kEngineFolder);
+    if (!has_engine) return has_engine.error();
+    if (*has_engine)
       return Error{Errc::kInvalid,
                    "this node keeps its state in RocksDB; start it with --state-store rocksdb"};
     if (Status made = ensure_folder(yield, disk, kBackupFolder); !made) return made;

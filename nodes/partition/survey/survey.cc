@@ -7,6 +7,7 @@
 #include "nodes/partition/placement/shape.h"
 #include "nodes/partition/state_store/stores.h"
 #include "nodes/replica/recovery.h"
+#include "nodes/world/exists.h"
 
 namespace plumbline::partition {
 namespace {
@@ -76,7 +77,9 @@ Status find_lacking(Yield& yield, World& world, salvage::Survey& survey) {
 }  // namespace
 
 Status survey_partitions(Yield& yield, World& world, salvage::Survey& survey) {
-  const bool is_in_memory = world.disk.list(yield, state_store::kBackupFolder).ok();
+  const Result<bool> has_backup = folder_exists(yield, world.disk, state_store::kBackupFolder);
+  if (!has_backup) return has_backup.error();
+  const bool is_in_memory = *has_backup;
   const Status read =
       survey.note_damage(is_in_memory ? state_store::kBackupFolder : state_store::kEngineFolder,
                          survey_parts(yield, world, survey, is_in_memory));

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "network/http1/head.h"
+#include "nodes/base/marks.h"
 #include "nodes/fiber/sync.h"
 
 namespace plumbline::gateway {
@@ -26,7 +27,7 @@ std::optional<Bytes> Heartbeats::read_or_rest(Yield& yield, http2::ClientCall& c
   if (std::exchange(due_, Instant::never()) <= clock_.now() && !write(" ")) call.cancel();
   std::optional<Bytes> message = call.read_or_rest(yield);
   if (!yield.rests()) return message;
-  due_ = clock_.now() + kSilenceMax;
+  due_ = clock_.now() + marks::limit("gateway.early_heartbeat", kSilenceMax, milliseconds(200));
   alarm_.rest_until(yield, due_);
   return message;
 }

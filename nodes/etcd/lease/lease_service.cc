@@ -37,7 +37,8 @@ struct KeepAlives {
   void read_from(Yield& yield, http2::ServerCall& call) {
     pb::LeaseKeepAliveRequest request;
     while (!end) {
-      if (leases.size() >= kUnansweredMax) return answered.rest(yield);
+      if (leases.size() >= marks::limit("lease.few_unanswered", kUnansweredMax, 64))
+        return answered.rest(yield);
       const std::optional<Bytes> message = call.read_or_rest(yield);
       if (yield.rests()) return;
       if (!message) return finish({});

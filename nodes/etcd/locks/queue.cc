@@ -74,7 +74,10 @@ void withdraw(Yield& yield, Caller& caller, const Bytes& name, const Entry& entr
   for (const Instant end = world.clock.now() + kWithdrawWithin; world.clock.now() < end;) {
     pb::TxnResponse response;
     const GrpcCode code = caller.call(yield, "KV/Txn", txn, response).code;
-    if (code != GrpcCode::kUnavailable && code != GrpcCode::kResourceExhausted) return;
+    // The last code is that of the alarm CORRUPT, which an operator can clear.
+    if (code != GrpcCode::kUnavailable && code != GrpcCode::kResourceExhausted &&
+        code != GrpcCode::kDataLoss)
+      return;
     world.tasks.sleep_until(yield, world.clock.now() + kWithdrawAgainAfter);
   }
 }

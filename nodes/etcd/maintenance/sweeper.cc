@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "nodes/base/marks.h"
-#include "nodes/base/why.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/maintenance/maintenance_requests.h"
 #include "nodes/etcd/maintenance/rewrite_plan.h"
@@ -72,10 +71,7 @@ void Sweeper::run(Yield& yield) {
     // A defragmentation knows how to use the reserve of a full disk.
     if (group_.core() != nullptr && !group_.disk_is_full()) {
       const bool has_garbage = machine_of(group_).compacted() > swept_;
-      if (has_garbage && (is_asked || executor_.leads())) {
-        marks::begin_job("a sweep", why::kCompacted);
-        sweep(yield, {});
-      }
+      if (has_garbage && (is_asked || executor_.leads())) sweep(yield, {});
       // A measurement that is under way may have begun before the sweep.
       for (int i = 0; i < 2 && is_asked && space_ != nullptr; ++i)
         space_->refresh(yield, Instant::never());

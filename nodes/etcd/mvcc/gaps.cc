@@ -42,10 +42,10 @@ GapWalk::~GapWalk() {
   std::vector<Gap> all = found_;
   for (std::size_t i = 0; known_ && i < known_->size(); ++i)
     add_uncovered((*known_)[i], found_, all);
-  if (all.size() > kGapsMax) {
+  if (const std::size_t most = marks::limit("mvcc.one_gap", kGapsMax, 1); all.size() > most) {
     std::ranges::stable_sort(all, std::greater(),
                              [](const Gap& gap) { return std::pair(gap.before, gap.keys); });
-    all.resize(kGapsMax);
+    all.resize(most);
   }
   std::ranges::sort(all, {}, end_of);
   *memory_.gaps = std::make_shared<const std::vector<Gap>>(std::move(all));

@@ -7,6 +7,7 @@
 #include <cstddef>
 
 #include "nodes/base/hash.h"
+#include "nodes/base/marks.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -96,7 +97,8 @@ void HeadIndex::put(BytesView key, const mvcc::Head& head) {
   const std::size_t wanted =
       (bucket.size() + size + kBucketGrowsBy - 1) / kBucketGrowsBy * kBucketGrowsBy;
   const std::size_t more = wanted - std::min(wanted, bucket.capacity());
-  if (wanted <= kBucketBytesMax && bytes_ + more <= bytes_max_) {
+  if (wanted <= marks::limit("etcd.full_bucket", kBucketBytesMax, 0) &&
+      bytes_ + more <= bytes_max_) {
     bytes_ += more;
     bucket.reserve(wanted);
   }

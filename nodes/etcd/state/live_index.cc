@@ -95,7 +95,8 @@ void LiveIndex::advance_build() {
   if (build_->is_in_step) return;
   if (build_->has_failed || build_->index.bytes() > bytes_max_) {
     if (!is_in_batch_) give_up(build_->index.entries());
-  } else if (build_->snapshot != nullptr || build_->edits.size() > kLastEditsMax) {
+  } else if (build_->snapshot != nullptr ||
+             build_->edits.size() > marks::limit("mvcc.few_last_edits", kLastEditsMax, 0)) {
     build_->is_in_step = true;
     world_->tasks.spawn("index", [this, weak = std::weak_ptr(build_)](Yield& yield) {
       const std::shared_ptr<Build> build = weak.lock();
@@ -126,7 +127,8 @@ void LiveIndex::note_write(BytesView version_key, std::optional<BytesView> recor
   if (attempt_.is_too_large || (!kept_ && !build_)) return;
   attempt_.edits.emplace_back(version_key, record);
   attempt_.edit_bytes += sizeof(KeyIndex::Edit) + version_key.size();
-  if (attempt_.edits.size() > kCollectedEditsMax) with_writes();
+  if (attempt_.edits.size() > marks::limit("mvcc.few_collected_edits", kCollectedEditsMax, 0))
+    with_writes();
   if (build_ && attempt_.edit_bytes > bytes_max_) attempt_.is_too_large = true;
 }
 

@@ -43,15 +43,15 @@ void join_closest(std::vector<KeyRange>& ranges, std::size_t most) {
 
 // A few ranges that have them all. The keys of a lease may be under several distant prefixes.
 std::vector<KeyRange> keys_changed_from(const mvcc::Backend& backend, Revision first) {
-  constexpr std::size_t kRangesMax = 256;
+  const std::size_t most = marks::limit("watch.few_ranges", std::size_t{256}, 2);
   constexpr std::size_t kKeyBytesMax = 1024;
   std::vector<KeyRange> ranges;
   for (mvcc::ChangeScan scan(backend, {first, 0}); scan.next();) {
     ranges.push_back({Bytes(scan.key()), Bytes(scan.key())});
     if (scan.key().size() > kKeyBytesMax) join_closest(ranges, 4);
-    if (ranges.size() == 8 * kRangesMax) join_closest(ranges, kRangesMax);
+    if (ranges.size() == 8 * most) join_closest(ranges, most);
   }
-  join_closest(ranges, kRangesMax);
+  join_closest(ranges, most);
   for (KeyRange& range : ranges) range.end.push_back('\0');
   return ranges;
 }

@@ -55,7 +55,8 @@ EventPages::Content EventPages::content_of(watch::Reading reading, watch::Positi
 
 SharedBytes EventPages::encode(const watch::Reading& reading, const watch::Page& page) {
   const std::size_t size = write_events(page, nullptr);
-  if (size <= MemoryBudget::kBufferBytes) return hold(encode_events(page), nullptr);
+  if (size <= marks::limit("watch.shares_short_page", MemoryBudget::kBufferBytes, 0))
+    return hold(encode_events(page), nullptr);
   Content content = content_of(reading, page.next, size);
   if (SharedBytes known = contents_.find(content)) return known;
   Room room = memory_of(world_)->try_take(MemoryUse::kAnswer, size);

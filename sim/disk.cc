@@ -193,12 +193,31 @@ std::uint64_t SimDisk::free_bytes(Yield& /*yield*/) {
 
 bool SimDisk::full_for_names() const { return machine_.disk_faults.full; }
 
+// Errors at a fixed rate would nearly always meet the write of the log. So the n-th call in a place
+// fails with a chance in proportion to 1 / n. A call, its path without numbers, and the call before
+// it stand for a place in the code.
+bool SimDisk::fails_here(const Key& key, const char* call, std::uint64_t path) {
+  if (machine_.disk_faults.call_error_ppm == 0) return false;
+  std::uint64_t own = hash_name(call);
+  for (const char c : engine_.trace.word_of(path)) {
+    const bool is_digit = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+    if (!is_digit) own = combine(own, static_cast<unsigned char>(c));
+  }
+  const std::uint64_t place = combine(mix(own), std::exchange(last_call_, own));
+  const std::uint64_t n = machine_.disk_call_places.next(place) + 1;
+  if (!engine_.random.chance(key.of("disk.call_error"), machine_.disk_faults.call_error_ppm / n))
+    return false;
+  tell(disk_records::kCallFailed, path, engine_.trace.name(call));
+  return true;
+}
+
 Result<std::size_t> SimDisk::read(Yield& yield, Inode& file, std::uint64_t path,
                                   std::uint64_t offset, std::span<char> into) {
   const Subject subject{Call::kRead, file.key(), offset};
   const Key key = key_of(subject);
   if (!begin(yield, subject, key, 1, [](std::uint64_t) {})) return Errc::kCrashed;
-  if (engine_.random.chance(key.of("disk.read_error"), machine_.disk_faults.read_error_ppm)) {
+  if (engine_.random.chance(key.of("disk.read_error"), machine_.disk_faults.read_error_ppm) ||
+      fails_here(key, "read", path)) {
     tell(disk_records::kReadFailed, path, offset);
     return Errc::kIo;
   }
@@ -220,7 +239,8 @@ Status SimDisk::write(Yield& yield, Inode& file, std::uint64_t path, std::uint64
     tell(disk_records::kFull, path);
     return Errc::kNoSpace;
   }
-  if (engine_.random.chance(key.of("disk.write_error"), machine_.disk_faults.write_error_ppm)) {
+  if (engine_.random.chance(key.of("disk.write_error"), machine_.disk_faults.write_error_ppm) ||
+      fails_here(key, "write", path)) {
     const std::uint64_t done =
         engine_.random.between(key.of("disk.write_error_bytes"), 0, bytes.size());
     reach(done);
@@ -242,7 +262,8 @@ Status SimDisk::sync(Yield& yield, Inode& file, std::uint64_t path) {
     if (!lying) file.finish_sync(*point);
   });
   if (!alive) return Errc::kCrashed;
-  if (engine_.random.chance(key.of("disk.sync_error"), machine_.disk_faults.sync_error_ppm)) {
+  if (engine_.random.chance(key.of("disk.sync_error"), machine_.disk_faults.sync_error_ppm) ||
+      fails_here(key, "sync", path)) {
     file.fail_sync(*point, [&](std::uint64_t sector) {
       return engine_.random.below(key.of("disk.sync_survives").with(sector), 2) != 0;
     });
@@ -270,17 +291,21 @@ Status SimDisk::resize(Yield& yield, Inode& file, std::uint64_t path, std::uint6
     tell(disk_records::kFull, path);
     return Errc::kNoSpace;
   }
+  if (fails_here(key, "resize", path)) return Errc::kIo;
   reach(1);
   tell(disk_records::kResize, path, file.size());
   return {};
 }
 
 template <class Effect>
-Status SimDisk::names_call(Yield& yield, Call call, std::string_view path, Effect effect) {
+Status SimDisk::names_call(Yield& yield, Call call, const char* name, std::string_view path,
+                           Effect effect) {
   const Subject subject{call, hash_name(path), UINT64_MAX};
   const Key key = key_of(subject);
   const auto reach = [&effect](std::uint64_t) { static_cast<void>(effect()); };
   if (!begin(yield, subject, key, 1, reach)) return Errc::kCrashed;
+  if (machine_.disk_faults.call_error_ppm != 0 && fails_here(key, name, engine_.trace.name(path)))
+    return Errc::kIo;
   return effect();
 }
 
@@ -288,7 +313,7 @@ Result<std::unique_ptr<File>> SimDisk::open(Yield& yield, std::string_view path,
   const std::uint64_t name = engine_.trace.name(path);
   std::shared_ptr<Inode> file;
   const Status done =
-      names_call(yield, mode == OpenMode::kCreate ? Call::kWrite : Call::kRead, path, [&] {
+      names_call(yield, mode == OpenMode::kCreate ? Call::kWrite : Call::kRead, "open", path, [&] {
         if (mode == OpenMode::kCreate && full_for_names()) return Status(Errc::kNoSpace);
         auto found =
             mode == OpenMode::kCreate ? machine_.disk.create(path) : machine_.disk.find(path);
@@ -304,20 +329,20 @@ Result<std::unique_ptr<File>> SimDisk::open(Yield& yield, std::string_view path,
 
 Status SimDisk::remove(Yield& yield, std::string_view path) {
   const Status done =
-      names_call(yield, Call::kWrite, path, [&] { return machine_.disk.remove(path); });
+      names_call(yield, Call::kWrite, "remove", path, [&] { return machine_.disk.remove(path); });
   if (done) tell(disk_records::kRemove, engine_.trace.name(path));
   return done;
 }
 
 Status SimDisk::rename(Yield& yield, std::string_view from, std::string_view to) {
-  const Status done =
-      names_call(yield, Call::kWrite, from, [&] { return machine_.disk.rename(from, to); });
+  const Status done = names_call(yield, Call::kWrite, "rename", from,
+                                 [&] { return machine_.disk.rename(from, to); });
   if (done) tell(disk_records::kRename, engine_.trace.name(from), engine_.trace.name(to));
   return done;
 }
 
 Status SimDisk::link(Yield& yield, std::string_view from, std::string_view to) {
-  const Status done = names_call(yield, Call::kWrite, to, [&] {
+  const Status done = names_call(yield, Call::kWrite, "link", to, [&] {
     return full_for_names() ? Status(Errc::kNoSpace) : machine_.disk.link(from, to);
   });
   if (done) tell(disk_records::kHardLink, engine_.trace.name(from), engine_.trace.name(to));
@@ -325,7 +350,7 @@ Status SimDisk::link(Yield& yield, std::string_view from, std::string_view to) {
 }
 
 Status SimDisk::make_directory(Yield& yield, std::string_view path) {
-  const Status done = names_call(yield, Call::kWrite, path, [&] {
+  const Status done = names_call(yield, Call::kWrite, "mkdir", path, [&] {
     const bool lacks_space = full_for_names() && !machine_.disk.is_directory(path);
     return lacks_space ? Status(Errc::kNoSpace) : machine_.disk.make_directory(path);
   });
@@ -336,7 +361,7 @@ Status SimDisk::make_directory(Yield& yield, std::string_view path) {
 Status SimDisk::sync_directory(Yield& yield, std::string_view path) {
   const std::uint64_t up_to = machine_.disk.last_change();
   const bool lying = machine_.disk_faults.lying_sync;
-  const Status done = names_call(yield, Call::kSync, path, [&] {
+  const Status done = names_call(yield, Call::kSync, "sync", path, [&] {
     if (!machine_.disk.is_directory(path)) return Status(Error{Errc::kNotFound, std::string(path)});
     if (!lying) machine_.disk.sync_directory(path, up_to);
     return Status();
@@ -347,7 +372,7 @@ Status SimDisk::sync_directory(Yield& yield, std::string_view path) {
 
 Result<std::vector<std::string>> SimDisk::list(Yield& yield, std::string_view path) {
   std::vector<std::string> found;
-  const Status done = names_call(yield, Call::kRead, path, [&] {
+  const Status done = names_call(yield, Call::kRead, "list", path, [&] {
     auto names = machine_.disk.list(path);
     if (!names) return Status(names.error());
     found = std::move(*names);

@@ -73,7 +73,9 @@ class SimDisk final : public Disk {
   bool begin(Yield& yield, const Subject& subject, const Key& key, std::uint64_t bytes,
              UniqueFunction<void(std::uint64_t)> reach);
   template <class Effect>
-  Status names_call(Yield& yield, Call call, std::string_view path, Effect effect);
+  Status names_call(Yield& yield, Call call, const char* name, std::string_view path,
+                    Effect effect);
+  bool fails_here(const Key& key, const char* call, std::uint64_t path);
   bool full(const Inode& file, std::uint64_t end) const;
   bool full_for_names() const;
   void tell(const trace::Kind& kind, std::uint64_t a, std::uint64_t b = 0, std::uint64_t c = 0,
@@ -99,6 +101,7 @@ class SimDisk final : public Disk {
   Machine& machine_;
   std::vector<InFlight*> in_flight_;
   Attempts attempts_;
+  std::uint64_t last_call_ = 0;
 };
 
 // The power of `machine` goes: unsynced bytes and names survive in part, by keyed decisions.

@@ -38,10 +38,6 @@ void Ledger::note_reason(Why why, std::string_view text) {
   known->second.insert(why);
 }
 
-void Ledger::begin_job(Job job) {
-  if (first_client_) jobs_.push_back(std::move(job));
-}
-
 void Ledger::note_end_of(NodeId client, TrueTime now) {
   for (const auto& [handle, index] : open_) {
     if (requests_[index].client == client) requests_[index].ended = now;

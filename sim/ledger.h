@@ -7,7 +7,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "nodes/base/ids.h"
@@ -38,7 +37,7 @@ struct Job {
   Why why;
 };
 
-// Keeps the requests and jobs that nodes/base/ledger_marks.h and why.h report.
+// Keeps the requests that nodes/base/ledger_marks.h and why.h report.
 class Ledger {
  public:
   // Without this call, it keeps none.
@@ -55,14 +54,13 @@ class Ledger {
   // In the order of their beginnings.
   const std::vector<Request>& requests() const { return requests_; }
 
-  void begin_job(Job job);
-  // Those that have begun since the last call.
-  std::vector<Job> take_jobs() { return std::exchange(jobs_, {}); }
+  // These do nothing. They stay for programs that were written against 0.5.0.
+  static void begin_job(const Job& /*job*/) {}
+  static std::vector<Job> take_jobs() { return {}; }
 
  private:
   NodeId first_client_;
   std::vector<Request> requests_;
-  std::vector<Job> jobs_;
   std::map<std::string, std::set<Why>, std::less<>> reasons_;  // by their texts
   std::map<std::uintptr_t, std::size_t> open_;  // their order varies, and must not matter
 };

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/attempts.h"
 #include "sim/clock.h"
 #include "sim/damage.h"
 #include "sim/disk_state.h"
@@ -29,6 +30,7 @@ struct Machine {
   std::uint64_t disk_serial = 0;  // of its own disk
   std::uint64_t disk_capacity = UINT64_MAX;
   DiskFaults disk_faults;
+  Attempts disk_call_places;  // how often each has occurred under DiskFaults::call_error_ppm
   std::vector<PlannedDamage> planned_damage;
   Incarnation disk_lost_in;  // the last incarnation whose unsynced data was decided about
 

@@ -37,6 +37,8 @@ struct DiskFaults {
   bool lying_sync =
       false;  // syncs say yes and do nothing: the control that must lose acknowledged data
   std::uint64_t slow_percent = 100;  // how long every call takes, in percent of the usual
+  // Of any call, also on names, when it first occurs in its place; see SimDisk::fails_here().
+  std::uint32_t call_error_ppm = 0;
 
   friend bool operator==(const DiskFaults&, const DiskFaults&) = default;
 };

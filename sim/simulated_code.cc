@@ -147,11 +147,6 @@ void give_reason(const void* request, Why why) {
   if (simulated) running_machine->runtime->ledger().give_reason(request, why);
 }
 
-void begin_job(std::string_view name, Why why) {
-  if (simulated && running_machine->up())
-    running_machine->runtime->ledger().begin_job({running_machine->id, std::string(name), why});
-}
-
 Holding hold(std::string_view name) {
   return simulated && running_machine->up() ? running_machine->runtime->hold(name) : nullptr;
 }

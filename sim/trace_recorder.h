@@ -40,6 +40,8 @@ class TraceRecorder {
   }
   // The word that a record may mention by the number returned; remembered for readers, not hashed.
   std::uint64_t name(std::string_view word);
+  // REQUIRES: name() has returned this.
+  const std::string& word_of(std::uint64_t name) const { return names_.at(name); }
   void add_node(NodeId id, std::string_view name);
 
   // Of all records so far. Equal hashes and totals mean equal runs.

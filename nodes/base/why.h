@@ -4,13 +4,12 @@
 
 #include "nodes/base/ledger_marks.h"
 
-// The typed reasons of refusals and of background jobs. A server names one where it words a
-// refusal:
+// The typed reasons of refusals. A server names one where it words a refusal:
 //
 //   return {507, because(why::kDiskFull, "the disk of the server is full")};
 //
 // In the simulator, each attempt that then fails with this text has that reason, and a strict run
-// checks that it was true (scenarios/run/reasons.h). So rewording a message changes no verdict.
+// can check that it was true (scenarios/run/reasons.h). So rewording a message changes no verdict.
 namespace plumbline {
 
 // Equal claims are the same reason, so a system can define further ones.
@@ -77,7 +76,7 @@ inline constexpr Why kPartitionsChanging{"the partitions were changing"};
 inline constexpr Why kNoPartition{"the server knew no partition"};
 inline constexpr Why kNoRing{"the server was waiting for its ring"};
 
-// Background work.
+// Only for marks::begin_job().
 inline constexpr Why kLongLog{"its log had reached a limit"};
 inline constexpr Why kCompacted{"a compaction had left garbage"};
 inline constexpr Why kReplicaLost{"a member was lost"};
@@ -89,7 +88,6 @@ namespace marks {
 namespace simulator {
 [[gnu::weak]] void note_reason(Why why, std::string_view text);
 [[gnu::weak]] void give_reason(const void* request, Why why);
-[[gnu::weak]] void begin_job(std::string_view name, Why why);
 }  // namespace simulator
 
 // For a client that knows the reason by itself, or by a code. It precedes end_request().
@@ -97,11 +95,8 @@ inline void give_reason(const void* request, Why why) {
   if (are_read()) simulator::give_reason(request, why);
 }
 
-// Costly work that no client has asked for, such as "a snapshot". Its reason must have been true
-// since the node has last begun such a job.
-inline void begin_job(std::string_view name, Why why) {
-  if (are_read()) simulator::begin_job(name, why);
-}
+// Does nothing. It stays for programs that were written against 0.5.0.
+inline void begin_job(std::string_view /*name*/, Why /*why*/) {}
 }  // namespace marks
 
 // Returns `text`, which must reach the client unchanged, as its error or as a part of it.

@@ -15,6 +15,7 @@
 #include <variant>
 
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/fiber/read_in_room.h"
 #include "nodes/trace/trace.h"
 
@@ -314,9 +315,11 @@ void Feed::close(watch::StreamId id) {
 }
 
 std::optional<Refusal> Feed::check_room() const {
-  if (listeners_.size() < store_.options().streams_max) return std::nullopt;
-  return Refusal{503, "this member serves " + std::to_string(listeners_.size()) +
-                          " streams, which is its limit; ask another one"};
+  if (listeners_.size() < marks::limit("controller.few_streams", store_.options().streams_max, 2))
+    return std::nullopt;
+  return Refusal{503,
+                 "this member serves " + std::to_string(listeners_.size()) +
+                     because(why::kCallLimit, " streams, which is its limit; ask another one")};
 }
 
 std::optional<Refusal> Feed::accept(Yield& yield, Subscription& subscription) {

@@ -9,7 +9,6 @@
 #include "nodes/base/hex.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/base/marks.h"
-#include "nodes/base/why.h"
 #include "nodes/ring/codec.h"
 
 namespace plumbline::ring {
@@ -79,7 +78,6 @@ void Hints::store_overdue(Yield& yield) {
       rows.push_back({hint_prefix(owner) + hex16(call), std::move(first.mapped().entry)});
       owners_.insert(owner);
     }
-    if (!rows.empty()) marks::begin_job("to store hints", why::kUnconfirmed);
     local_.write(yield, rows);
   }
 }

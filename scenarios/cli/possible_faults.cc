@@ -127,6 +127,7 @@ Result<std::set<FaultKind>> fit_faults_to_processes(const scenarios::System& sys
   if (scenario.swarm) {
     scenario.swarm->moments = 0;
     scenario.swarm->extras_ppm.reset();
+    scenario.swarm->variety_ppm.reset();
     std::vector<FaultKind>& kinds = scenario.swarm->kinds;
     if (kinds.empty()) kinds = scenarios::allowed_kinds(scenario);
     std::erase_if(kinds, [&](FaultKind kind) { return !is_possible(kind); });

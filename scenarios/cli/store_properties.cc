@@ -60,7 +60,7 @@ constexpr Property kProperties[] = {
     {"books-balance", "",
      "a node at rest holds no more tasks, timers, files or bytes than it needs"},
     {"work-is-done", "", "a node at rest has no background work left"},
-    {"work-has-cause", "", "a node does background work only when its condition holds"},
+    {"work-has-cause", "", "no longer checked; results of 0.5.0 and earlier may name it"},
     {"backup", "restored-store, restored-identity",
      "a restored backup has the data of the store, under a new identity"},
     {"salvage", "", "recovery from a copy of one disk keeps what that node had committed"},

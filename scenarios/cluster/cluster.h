@@ -36,6 +36,7 @@ struct DiskFault {
   bool full = false;
   bool lies_about_sync = false;  // control only: says synced, keeps nothing
   bool reuses_space = false;     // if it is full: what a node frees, it can use again
+  std::uint64_t call_error_ppm = 0;
 };
 
 class Group;

@@ -7,6 +7,7 @@
 #include "scenarios/explore/alternating_faults.h"
 #include "scenarios/explore/rerun.h"
 #include "scenarios/explore/swarm.h"
+#include "scenarios/explore/swarm_variety.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/spec/run_file.h"
 #include "sim/trace_recorder.h"
@@ -111,6 +112,7 @@ RunRequest draw_request(const Systems& systems, const Scenario& scenario, std::u
   KeyedRandom random(seed);
   const System& system = systems.of(scenario);
   Scenario drawn = draw_by_its_rules(scenario, random);
+  if (scenario.swarm) add_variety(drawn, system, scenario.swarm->variety_ppm.value_or(0), random);
   if (scenario.swarm && system.keep_contract) system.keep_contract(drawn);
   return {.system = &system,
           .scenario = std::move(drawn),

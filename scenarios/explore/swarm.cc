@@ -7,7 +7,6 @@
 #include "nodes/base/assert.h"
 #include "scenarios/explore/swarm_faults.h"
 #include "scenarios/explore/swarm_moments.h"
-#include "scenarios/run/excuses.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 
@@ -92,24 +91,13 @@ void remove_faults(Scenario& drawn) {
   for (WorkloadSpec& workload : drawn.workloads) workload.stall_ppm = 0;
 }
 
-// Among many faults, each request is near one on a node that it needs. Beside a single one, the
-// other nodes must serve.
-void keep_one_fault(Scenario& drawn) {
-  const auto last = std::find_if(drawn.faults.rbegin(), drawn.faults.rend(), [](const Fault& one) {
-    return spares_other_nodes(one.kind) && one.nodes.size() == 1 && !one.at_leader && !one.trigger;
-  });
-  if (last == drawn.faults.rend()) return;
-  const Fault kept = *last;
-  remove_faults(drawn);
-  drawn.faults = {kept};
-}
-
 // A scenario demands an effect of its own faults, and of all kinds if each seed must have them.
 std::vector<FaultKind> kinds_by_chance(const Scenario& drawn, const std::vector<Fault>& own) {
   std::set<FaultKind> kinds(drawn.drawn_kinds.begin(), drawn.drawn_kinds.end());
   const bool may_lack_kinds = std::cmp_less(drawn.swarm->on_ppm, kMillion);
   for (const Fault& fault : drawn.faults) {
     const bool is_extra = fault.kind == FaultKind::kLostAnswer ||
+                          fault.kind == FaultKind::kDiskCallError ||
                           (fault.kind == FaultKind::kDiskFull && fault.amount == 2);
     if ((may_lack_kinds || is_extra) && std::ranges::count(own, fault.kind, &Fault::kind) == 0)
       kinds.insert(fault.kind);
@@ -160,10 +148,9 @@ Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
     drawn.faults.push_back(std::move(fault));
   }
   std::sort(drawn.faults.begin(), drawn.faults.end(), by_time);
-  if (drawn.strict && suite_scenario.faults.empty()) {
-    if (random.chance(Key("swarm.no_fault"), kMillion / 8)) remove_faults(drawn);
-    if (random.chance(Key("swarm.one_fault"), kMillion / 16)) keep_one_fault(drawn);
-  }
+  if (drawn.strict && suite_scenario.faults.empty() &&
+      random.chance(Key("swarm.no_fault"), kMillion / 8))
+    remove_faults(drawn);
   drawn.drawn_kinds = kinds_by_chance(drawn, suite_scenario.faults);
   drawn.swarm.reset();
   drawn.probes.clear();

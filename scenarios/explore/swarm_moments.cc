@@ -31,6 +31,11 @@ class MomentDraw {
     if (allows({kLateMessage, kDelay, kSlowLink, kOneWayDelay})) lasting_.push_back(kLateMessage);
     if (allows({kLateDuplicate, kDuplicate})) lasting_.push_back(kLateDuplicate);
     if (allows({kLostAnswer})) lasting_.push_back(kLostAnswer);
+    // A mistake of an operator waits until all nodes have been up for a while.
+    may_restart_ = allows({kKill, kPowerLoss, kDiskWriteError}) &&
+                   std::ranges::none_of(scenario.faults, [](const Fault& one) {
+                     return family_of(one.kind) == FaultFamily::kOperator;
+                   });
     for (const Fault& fault : scenario.faults) id_ = std::max(id_, fault.id);
   }
 
@@ -46,6 +51,9 @@ class MomentDraw {
     }
     if (has_extra("loses_answers")) faults.push_back(draw_lasting(FaultKind::kLostAnswer));
     if (has_extra("limits_disks")) faults.push_back(draw_limited_disks());
+    if (has_variety("fails_calls") && may_restart_) faults.push_back(draw_failing_calls());
+    // A second one turns on further marks, so that two unusual paths meet.
+    if (has_variety("more_paths")) faults.push_back(draw_lasting(FaultKind::kUnusualPath));
     return faults;
   }
 
@@ -65,6 +73,17 @@ class MomentDraw {
     ++i_;
     const std::optional<Range>& ppm = scenario_.swarm->extras_ppm;
     return ppm && between(what, {1, 1'000'000}) <= ppm->low;
+  }
+
+  bool has_variety(const char* what) {
+    ++i_;
+    return between(what, {1, 1'000'000}) <= scenario_.swarm->variety_ppm.value_or(0);
+  }
+
+  Fault draw_failing_calls() {
+    Fault fault = draw_lasting(FaultKind::kDiskCallError);
+    fault.nodes = {static_cast<std::uint32_t>(between("node", {1, scenario_.cluster.nodes.low}))};
+    return fault;
   }
 
   // A leader hands over to a node with space, so often no node has any.
@@ -95,6 +114,7 @@ class MomentDraw {
     if (kind == FaultKind::kStall) return {timeout_, 4 * timeout_, end_ / 5};
     if (kind == FaultKind::kLostAnswer) return {4 * timeout_, end_ / 8 + 1, end_ / 3 + 1};
     if (kind == FaultKind::kUnusualPath) return {50'000, 250'000, 750'000};
+    if (kind == FaultKind::kDiskCallError) return {10'000, 25'000, 50'000};
     if (kind == FaultKind::kLateMessage) return {1, 2, 4};
     return {2, 6, 20};
   }
@@ -143,6 +163,7 @@ class MomentDraw {
   std::int64_t timeout_;
   std::vector<FaultKind> triggered_;  // a kind that appears twice is twice as likely
   std::vector<FaultKind> lasting_ = {FaultKind::kUnusualPath};
+  bool may_restart_ = false;
   std::uint32_t id_ = 0;
   std::int64_t i_ = 0;
 };

@@ -26,6 +26,22 @@ bool start_sync_error(Torment& torment, const Fault& fault) {
   return strike(torment, fault, {.sync_error_ppm = amount(fault)});
 }
 
+// Each life of a node can then meet another error, also one in its recovery from the last.
+void restart_after_halts(Torment& torment, std::uint32_t fault, NodeId node) {
+  constexpr Duration kRestartEvery = milliseconds(200);
+  Cluster& cluster = torment.cluster();
+  cluster.at(cluster.now() + kRestartEvery, [&torment, fault, node] {
+    if (!torment.is_active(fault)) return;
+    if (torment.cluster().has_halted(node)) torment.release(fault, node);
+    restart_after_halts(torment, fault, node);
+  });
+}
+
+bool start_call_error(Torment& torment, const Fault& fault) {
+  for (const NodeId node : torment.targets(fault)) restart_after_halts(torment, fault.id, node);
+  return strike(torment, fault, {.call_error_ppm = amount(fault)});
+}
+
 bool start_full(Torment& torment, const Fault& fault) {
   const bool struck = strike(torment, fault, {.full = true, .reuses_space = fault.amount == 2});
   if (fault.amount != 1) return struck;
@@ -99,6 +115,7 @@ constexpr NemesisEntry kDiskNemeses[] = {
     {FaultKind::kDiskWriteError, start_write_error, any_target_up, true},
     {FaultKind::kDiskReadError, start_read_error, any_target_up, true},
     {FaultKind::kDiskSyncError, start_sync_error, any_target_up, true},
+    {FaultKind::kDiskCallError, start_call_error, any_target_up, true},
     {FaultKind::kDiskFull, start_full, any_target_up, true},
     {FaultKind::kBitRot, start_rot},
     {FaultKind::kLostWrite, start_bad_writes, did_damage, true},

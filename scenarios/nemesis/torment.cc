@@ -23,6 +23,7 @@ void add(DiskFault& whole, const DiskFault& part) {
   whole.write_error_ppm = sum_ppm(whole.write_error_ppm, part.write_error_ppm);
   whole.read_error_ppm = sum_ppm(whole.read_error_ppm, part.read_error_ppm);
   whole.sync_error_ppm = sum_ppm(whole.sync_error_ppm, part.sync_error_ppm);
+  whole.call_error_ppm = sum_ppm(whole.call_error_ppm, part.call_error_ppm);
   whole.slow_percent = std::max(whole.slow_percent, part.slow_percent);
   if (part.full) whole.reuses_space = part.reuses_space && (whole.reuses_space || !whole.full);
   whole.full |= part.full;

@@ -1,13 +1,14 @@
 #include "scenarios/run/cause_check.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
 #include "nodes/base/quote_json.h"
-#include "nodes/world/client_wait.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/spec/timeouts.h"
+#include "scenarios/workload/reach.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -33,6 +34,7 @@ const ClientSlot& client_of(const SimCluster& cluster, const sim::Request& reque
 // As at the last attempt of an operation, which gets what is left of its time. Each request of a
 // burst may come first, and take a step.
 bool has_hardly_waited(const sim::Request& failed, const SimCluster& cluster) {
+  if (!failed.reasons.contains(why::kLate)) return false;
   const Scenario& scenario = cluster.scenario();
   const std::int64_t burst =
       std::ranges::count_if(cluster.simulation().ledger().requests(), [&](const sim::Request& one) {
@@ -40,21 +42,7 @@ bool has_hardly_waited(const sim::Request& failed, const SimCluster& cluster) {
       });
   const Duration step = microseconds(scenario.network.latency_us.high + scenario.disk.sync_us.high +
                                      scenario.cluster.apply_pause_us.low);
-  return failed.reasons.contains(why::kLate) &&
-         failed.ended - failed.began < milliseconds(100) + step * (kStepsOfRequest + burst);
-}
-
-// At its limit, a node closes the connection that has been idle longest, and a request may cross
-// that.
-bool has_crossed_a_closing(const sim::Request& failed, const SimCluster& cluster) {
-  if (cluster.scenario().cluster.clients_max.low == 0 ||
-      !failed.reasons.contains(why::kDisconnected))
-    return false;
-  return std::ranges::none_of(
-      cluster.simulation().ledger().requests(), [&](const sim::Request& one) {
-        return one.client == failed.client && one.server == failed.server &&
-               one.began < failed.began && failed.ended - one.began < kStallMax;
-      });
+  return failed.ended - failed.began < milliseconds(100) + step * (kStepsOfRequest + burst);
 }
 
 // Until the faults end, the network of most seeds loses or delays some messages, and some clients
@@ -62,8 +50,7 @@ bool has_crossed_a_closing(const sim::Request& failed, const SimCluster& cluster
 bool is_left_to_chance(const sim::Request& failed, const SimCluster& cluster) {
   const Scenario& scenario = cluster.scenario();
   const TrueTime end = TrueTime{} + final_phase_of(scenario);
-  const bool is_job = failed.client.value < SimCluster::kFirstClient;
-  if (!is_job && client_of(cluster, failed).spec.stall_ppm.low != 0)
+  if (client_of(cluster, failed).spec.stall_ppm.low != 0)
     return failed.began < end + settling_time(scenario);
   // What was delayed before the end may still be on its way.
   return failed.began <= end + microseconds(scenario.network.slow_latency_us.low) &&
@@ -122,8 +109,6 @@ void CauseCheck::after_event() {
     if (!cluster_.is_up(node) || !cluster_.is_in_service(node)) absent.insert(node);
   }
   if (absent_.empty() || absent_.rbegin()->second != absent) absent_[cluster_.now()] = absent;
-  const Needs needs = cluster_.needs();
-  if (needs_.empty() || needs_.rbegin()->second != needs) needs_[cluster_.now()] = needs;
 }
 
 void CauseCheck::note_facts(NodeId node) {
@@ -132,44 +117,13 @@ void CauseCheck::note_facts(NodeId node) {
   Facts now;
   if (cluster_.simulation().node(node) != nullptr) {
     for (const auto& observe : reasons->observers) observe(cluster_, node, now);
-  } else {
-    last_jobs_.erase(node);
   }
   auto& changes = facts_[node];
   if (changes.empty() || changes.rbegin()->second != now) changes.emplace(cluster_.now(), now);
-  for (const sim::Job& job : cluster_.simulation().ledger().take_jobs()) judge_job(job);
 }
 
-// A job counts as a request of its node to itself, which has been open since the last such job.
-void CauseCheck::judge_job(const sim::Job& job) {
-  if (cluster_.simulation().node(job.node) == nullptr) return;
-  const TrueTime since = std::exchange(last_jobs_[job.node][job.name], cluster_.now());
-  const sim::Request request{job.node, job.node, job.name, since, cluster_.now()};
-  const auto explains = [&](const Reason& one) {
-    return one.why == job.why && one.was_true({request, cluster_, *this, facts_});
-  };
-  if (std::ranges::any_of(cluster_.system().reasons->all, explains)) return;
-  cluster_.recorder().object("work-has-cause", name_of(job.node) + " begins " + job.name +
-                                                   ", but it is not true that " +
-                                                   std::string(job.why.claim));
-}
-
-// Its server and all that it needs were healthy, also in the settling time before.
-bool CauseCheck::was_spared(const sim::Request& failed) const {
-  const TrueTime from{failed.began.ns - settling_time(cluster_.scenario()).ns};
-  const TrueTime to = failed.ended + kLookAtServiceEvery * 2;  // includes the next look
-  const auto after = needs_.upper_bound(from);
-  if (!failed.server || after == needs_.begin() || after != needs_.upper_bound(to)) return false;
-  const Needs& needs = std::prev(after)->second;
-  std::set<NodeId> touched = cluster_.excuses().touched_between(failed.began, failed.ended);
-  for (auto one = std::prev(absent_.upper_bound(from)); one != absent_.upper_bound(to); ++one)
-    touched.insert(one->second.begin(), one->second.end());
-  return touched.size() <= needs.dispensable && !touched.contains(failed.server) &&
-         std::ranges::find_first_of(touched, needs.each) == touched.end();
-}
-
-bool CauseCheck::is_near_fault(const sim::Request& request) const {
-  if (!cluster_.excuses().touched_between(request.began, request.ended).empty() ||
+bool CauseCheck::has_fault(const sim::Request& request) const {
+  if (cluster_.excuses().is_among_faults(request.began, request.ended) ||
       was_out_of_service(request))
     return true;
   // Such a fault lasts until its node is back.
@@ -189,27 +143,32 @@ bool CauseCheck::was_out_of_service(const sim::Request& failed) const {
 }
 
 bool CauseCheck::is_allowed(const sim::Request& failed, const Allowance& allowance) const {
+  if (!allowance.reasons.empty() && !has_any_reason(failed, allowance.reasons)) return false;
   if (!has_any_of(failed.form, allowance.forms) || !has_any_of(failed.detail, allowance.answers))
     return false;
-  if (!allowance.reasons.empty() && !has_any_reason(failed, allowance.reasons)) return false;
   if (allowance.applies && !allowance.applies(cluster_.scenario())) return false;
-  if (allowance.needs_fault && !is_near_fault(failed)) return false;
+  if (allowance.needs_fault && !has_fault(failed)) return false;
   // Failed requests must not explain each other. Otherwise all of them could fail.
   const auto is_circular = [&](const sim::Request& one) {
     if (one.form == failed.form) return one.answer != Answer::kServed;
     return one.answer == Answer::kFailed && has_any_of(failed.form, allowance.causes) &&
-           !is_near_fault(one);
+           !has_fault(one);
   };
   const auto is_cause = [&](const sim::Request& one) {
     // A request has no effect if it was declined, or has only led to another attempt.
     const bool leads_on = one.answer == Answer::kNone && !one.detail.empty();
     return !leads_on && one.began < failed.ended &&
            failed.began - one.ended <= settling_time(cluster_.scenario()) &&
-           one.answer != Answer::kDeclined && has_any_of(one.form, allowance.causes) &&
-           !is_circular(one);
+           one.answer != Answer::kDeclined && !is_circular(one);
   };
-  return allowance.causes.empty() ||
-         std::ranges::any_of(cluster_.simulation().ledger().requests(), is_cause);
+  if (allowance.causes.empty()) return true;
+  const auto [known, is_new] = causes_.try_emplace(allowance.causes);
+  if (is_new) {
+    std::ranges::copy_if(
+        cluster_.simulation().ledger().requests(), std::back_inserter(known->second),
+        [&](const sim::Request& one) { return has_any_of(one.form, allowance.causes); });
+  }
+  return std::ranges::any_of(known->second, is_cause);
 }
 
 bool CauseCheck::count(const std::string& excuse) const {
@@ -223,54 +182,40 @@ bool CauseCheck::has_allowance(const sim::Request& failed, bool only_outages) co
   });
 }
 
-bool CauseCheck::has_excuse_without_fault(const sim::Request& failed) const {
-  if (is_left_to_chance(failed, cluster_)) return count(kAmongFaults);
-  if (has_allowance(failed, /*only_outages=*/true)) return true;
-  if (has_crossed_a_closing(failed, cluster_))
-    return count("a full node closes an idle connection");
-  return has_hardly_waited(failed, cluster_) && count("a client gives up within a few round trips");
-}
-
-bool CauseCheck::may_lack_nodes(const sim::Request& failed) const {
-  // The request that finds old damage fails first, and then its server restarts by itself.
-  const bool is_damaged = failed.server && cluster_.disk_was_damaged(failed.server);
-  sim::Request longer = failed;
-  if (is_damaged) longer.ended = failed.ended + kLookAtServiceEvery;
-  if (!was_spared(longer)) {
-    if (cluster_.excuses().excuses_between(Excuse::kFailedRequest, NodeId(), longer.began,
-                                           longer.ended))
-      return true;
-    if (was_out_of_service(failed))
-      return count("a request fails because a node is out of service");
-  }
-  return has_excuse_without_fault(failed);
-}
-
 bool CauseCheck::may_be_unavailable(const sim::Request& failed) const {
-  if (cluster_.excuses().is_among_faults(failed.began, failed.ended)) return count(kAmongFaults);
-  return may_lack_nodes(failed);
+  Excuses& excuses = cluster_.excuses();
+  if (excuses.is_among_faults(failed.began, failed.ended) || is_left_to_chance(failed, cluster_))
+    return count(kAmongFaults);
+  // The request that finds old damage fails first, and then its server restarts by itself.
+  const bool has_damage = failed.server && cluster_.disk_was_damaged(failed.server);
+  const TrueTime end = failed.ended + (has_damage ? kLookAtServiceEvery : Duration());
+  if (excuses.excuses_between(Excuse::kFailedRequest, NodeId(), failed.began, end)) return true;
+  if (was_out_of_service(failed)) return count("a request fails because a node is out of service");
+  const ClientSlot& client = client_of(cluster_, failed);
+  if (failed.server &&
+      !is_among_servers(failed.server, client.spec.servers_reached, client, cluster_.scenario()))
+    return count("a client cannot reach the server");
+  if (has_allowance(failed, /*only_outages=*/true)) return true;
+  return has_hardly_waited(failed, cluster_) && count("a client gives up within a few round trips");
 }
 
 std::optional<std::string> CauseCheck::find_objection(const sim::Request& failed) const {
   const Reasons none;
   const Reasons& reasons = cluster_.system().reasons ? *cluster_.system().reasons : none;
   const Refused refused{failed, cluster_, *this, facts_};
-  std::optional<std::string> untrue;
+  std::set<Why> untrue;
   for (const Reason& reason : reasons.all) {
     if (!failed.server || !failed.reasons.contains(reason.why)) continue;
     if (reason.was_true(refused)) return std::nullopt;
-    untrue = "but it is not true that " + std::string(reason.why.claim);
+    untrue.insert(reason.why);
   }
-  if (untrue) return untrue;
-  const bool is_silence = is_unanswered(failed) || (reasons.has_model && !failed.server);
-  if (reasons.has_model && !is_silence) {
-    if (reasons.has_model(refused)) return std::nullopt;
-    return "which is no reason that a model judges";
-  }
-  // A complete list of reasons leaves nothing to guess.
-  const sim::Request& judged = reasons.has_model ? failed : with_silence_from_words(failed);
-  if (failed.answer == Answer::kDeclined ||
-      (is_silence || is_unanswered(judged) ? may_be_unavailable(judged) : may_lack_nodes(judged)))
+  // One answer can stand for several reasons, of which one is enough.
+  if (!untrue.empty() && untrue == failed.reasons)
+    return "but it is not true that " + std::string(untrue.begin()->claim);
+  const bool has_model = reasons.has_model && failed.server ? reasons.has_model(refused)
+                                                            : failed.answer == Answer::kDeclined;
+  // A system with models names its reasons, which leaves nothing to guess.
+  if (has_model || may_be_unavailable(reasons.has_model ? failed : with_silence_from_words(failed)))
     return std::nullopt;
   return "although no fault explains that";
 }

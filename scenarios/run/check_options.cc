@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "nodes/world/client_wait.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/spec/fault_kinds.h"
 
@@ -49,6 +50,8 @@ checker::CheckOptions check_options(const Scenario& drawn, std::optional<TrueTim
   if (!recovers && !(healed && drawn.strict)) return options;
   for (const NodeId node : nodes_with_staying_faults(drawn))
     options.mvcc.disturbed.insert(name_of(node));
+  if (std::ranges::any_of(drawn.workloads, &WorkloadSpec::gives_up) && has_little_memory(drawn))
+    healed = *healed + kStallMax;  // until then, abandoned answers may take all of it
   options.mvcc.quiet_from = healed->ns;
   options.mvcc.catch_up_ns = kCatchUp.ns;
   options.mvcc.lease_bound_ns = kLeaseBound.ns;

@@ -8,6 +8,11 @@
 
 namespace plumbline::scenarios {
 
+// Whether the clients of a run can use up the budget of a node.
+inline bool has_little_memory(const Scenario& drawn) {
+  return drawn.cluster.memory_kib.low != 0 && drawn.cluster.memory_kib.low < 16'384;
+}
+
 // What the checkers must know of a run: how much its clocks differ, and from when on nothing
 // disturbed the nodes (`healed`), if that ever was.
 checker::CheckOptions check_options(const Scenario& drawn, std::optional<TrueTime> healed);

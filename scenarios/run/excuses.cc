@@ -5,7 +5,6 @@
 #include <string_view>
 
 #include "scenarios/run/sim_cluster.h"
-#include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/timeouts.h"
 
 namespace plumbline::scenarios {
@@ -28,7 +27,8 @@ bool can_hinder_requests(FaultKind kind) {
 
 bool fails_disk_calls(FaultKind kind) {
   using enum FaultKind;
-  return kind == kDiskReadError || kind == kDiskWriteError || kind == kDiskSyncError;
+  return kind == kDiskReadError || kind == kDiskWriteError || kind == kDiskSyncError ||
+         kind == kDiskCallError;
 }
 
 bool fills_the_disk(FaultKind kind) { return kind == FaultKind::kDiskFull; }
@@ -42,7 +42,7 @@ Terms terms_of(Excuse excuse) {
     case Excuse::kHaltForSpace: return {"a node halts on a full disk", fills_the_disk, false};
     case Excuse::kNoSpace: break;
   }
-  return {"a write is refused for a full disk", fills_the_disk, true};
+  return {"a node acts as one with a full disk", fills_the_disk, true};
 }
 
 TrueTime last_effect_of(const FaultPeriod& period) {
@@ -63,25 +63,17 @@ bool strikes_node(const Fault& fault, NodeId node) {
 
 }  // namespace
 
-bool spares_other_nodes(FaultKind kind) {
-  const FaultShape& shape = shape_of(kind);
-  switch (shape.family) {
-    case FaultFamily::kProcess:
-    case FaultFamily::kClock:
-    case FaultFamily::kDisk: return shape.targets == Targets::kNodes;
-    case FaultFamily::kNetwork:
-      return kind != FaultKind::kLeaderHunt &&
-             (shape.targets == Targets::kSide || shape.targets == Targets::kPair);
-    default: return false;
-  }
-}
-
 bool Excuses::excuses(Excuse excuse, NodeId node, TrueTime since) {
   return excuses_between(excuse, node, since, cluster_.now());
 }
 
 bool Excuses::excuses_between(Excuse excuse, NodeId node, TrueTime from, TrueTime to) {
   const Terms terms = terms_of(excuse);
+  if (excuse == Excuse::kNoSpace) {
+    if (!may_lack_space(node, from, to)) return false;
+    count(terms.name);
+    return true;
+  }
   if (terms.lingers) from = TrueTime{from.ns - settling_time(cluster_.scenario()).ns};
   for (const FaultPeriod& period : cluster_.fault_periods()) {
     if (period.started > to || (terms.lingers ? last_effect_of(period) : period.ended) < from)
@@ -91,38 +83,20 @@ bool Excuses::excuses_between(Excuse excuse, NodeId node, TrueTime from, TrueTim
     return true;
   }
   const auto handling = handlings_.lower_bound(from);
-  if (excuse != Excuse::kFailedRequest || handling == handlings_.end() || handling->first >= to)
+  if (excuse != Excuse::kFailedRequest || handling == handlings_.end() || *handling >= to)
     return false;
   count("a request fails near a start, a stop or a change of members");
   return true;
 }
 
-void Excuses::note_handling(NodeId node) { handlings_.emplace(cluster_.now(), node); }
-
-std::set<NodeId> Excuses::touched_between(TrueTime from, TrueTime to) const {
-  from = TrueTime{from.ns - settling_time(cluster_.scenario()).ns};
-  std::set<NodeId> touched;
-  for (const FaultPeriod& period : cluster_.fault_periods()) {
-    const Fault& fault = period.fault;
-    if (period.started > to || last_effect_of(period) < from || !can_hinder_requests(fault.kind))
-      continue;
-    for (const NodeId node : cluster_.nodes()) {
-      if (!spares_other_nodes(fault.kind) || strikes_node(fault, node)) touched.insert(node);
-    }
-  }
-  for (auto one = handlings_.lower_bound(from); one != handlings_.end() && one->first < to; ++one) {
-    if (!one->second) return {cluster_.nodes().begin(), cluster_.nodes().end()};
-    touched.insert(one->second);
-  }
-  return touched;
-}
+void Excuses::note_handling(NodeId /*node*/) { handlings_.insert(cluster_.now()); }
 
 void Excuses::note_start(NodeId node) { starts_[node] = cluster_.now(); }
 
 TrueTime Excuses::last_round() {
   const Scenario& scenario = cluster_.scenario();
   if (!scenario.strict || last_round_ != TrueTime::never()) return last_round_;
-  TrueTime calm = handlings_.rbegin()->first;
+  TrueTime calm = *handlings_.rbegin();
   for (FaultPeriod period : cluster_.fault_periods()) {
     period.ended = std::min(period.ended, cluster_.now());
     calm = std::max(calm, last_effect_of(period));
@@ -149,6 +123,25 @@ bool Excuses::is_among_faults(TrueTime from, TrueTime to) const {
     goes_on |= last_effect_of(period) >= from;
   }
   return has_begun && goes_on;
+}
+
+// Other faults may keep a node from noticing that space is back, or its peers from learning that.
+bool Excuses::may_lack_space(NodeId node, TrueTime from, TrueTime to) const {
+  const auto has_filled = [&](const FaultPeriod& period) {
+    return period.fault.kind == FaultKind::kDiskFull && period.started <= to &&
+           strikes_node(period.fault, node);
+  };
+  return cluster_.scenario().disk.capacity_kib.low != 0 ||
+         (std::ranges::any_of(cluster_.fault_periods(), has_filled) && is_among_faults(from, to));
+}
+
+bool Excuses::may_keep_files(NodeId node) {
+  const bool may = std::ranges::any_of(cluster_.fault_periods(), [&](const FaultPeriod& period) {
+    return period.fault.kind == FaultKind::kDiskCallError && strikes_node(period.fault, node) &&
+           period.ended > last_start_of(node);
+  });
+  if (may) skip("the files of a node whose removals may have failed");
+  return may;
 }
 
 std::map<std::string_view, std::vector<TrueTime>> Excuses::forms_of(std::uint32_t client) const {

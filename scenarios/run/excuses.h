@@ -15,8 +15,8 @@ namespace plumbline::scenarios {
 
 class SimCluster;
 
-// The nodes that the fault does not name, their links and the clients stay as they were.
-bool spares_other_nodes(FaultKind kind);
+// This and touched_between() do nothing. They stay for programs of earlier releases.
+inline bool spares_other_nodes(FaultKind /*kind*/) { return false; }
 
 // Decides what the faults of a run excuse, and counts each use. It knows only what the testbed has
 // done, and never asks a node.
@@ -38,11 +38,14 @@ class Excuses final : public Umpire {
   Duration overtime() const { return overtime_; }
   // Whether this time overlaps that from the first fault until the last one has settled.
   bool is_among_faults(TrueTime from, TrueTime to) const;
+  // Whether the node, or any node for zero, may act as a full one in this time.
+  bool may_lack_space(NodeId node, TrueTime from, TrueTime to) const;
+  // A file that a node has failed to list or to remove may stay until its next start.
+  bool may_keep_files(NodeId node);
 
   // A node was started or stopped, or members have changed. That explains failures as a fault does.
-  void note_handling(NodeId node = {});  // by default, all nodes
-  // The nodes that faults and handlings have touched in this time, or in the settling time before.
-  std::set<NodeId> touched_between(TrueTime from, TrueTime to) const;
+  void note_handling(NodeId node = {});
+  static std::set<NodeId> touched_between(TrueTime /*from*/, TrueTime /*to*/) { return {}; }
   void note_start(NodeId node);
   TrueTime last_start_of(NodeId node) const { return starts_.at(node); }
   // For an excuse whose terms are not about a fault, such as an Allowance.
@@ -63,7 +66,7 @@ class Excuses final : public Umpire {
   std::map<std::string, std::uint32_t> lacking_forms() const;
 
   const SimCluster& cluster_;
-  std::multimap<TrueTime, NodeId> handlings_;
+  std::set<TrueTime> handlings_;
   std::map<NodeId, TrueTime> starts_;
   TrueTime last_round_ = TrueTime::never();
   Duration late_effects_;  // by which the last round begins later

@@ -9,8 +9,9 @@
 #include "nodes/base/why.h"
 #include "scenarios/run/sim_cluster.h"
 
-// The model of a system's refusals: a refusal passes only if its reason was true at some moment of
-// the request. The same predicates judge background jobs.
+// The reasons of refusals that are plain facts, such as who leads. Such a refusal passes only if
+// its reason was true at some moment of the request. A rate or a limit is no such fact, because its
+// predicate would restate the server's decision. Give those an Allowance.
 namespace plumbline::scenarios {
 
 class CauseCheck;
@@ -52,8 +53,8 @@ struct Reasons {
   // Called after each event of a node that is up.
   std::vector<std::function<void(const SimCluster&, NodeId, Facts&)>> observers = {};
   std::vector<Reason> all = {};
-  // Whether a model judges this answer, which has none of these reasons. Any other such answer is a
-  // violation. Absent: the list is not complete, so such a failure counts as a lack of nodes.
+  // Whether a model judges this answer, which has none of these reasons. Any other such answer
+  // needs a fault or an Allowance. Absent: the models judge all declined requests.
   std::function<bool(const Refused&)> has_model = {};
 };
 

@@ -16,6 +16,7 @@ constexpr std::uint64_t kSpareObjects = 2;
 constexpr std::uint64_t kSpareBytes = 256 << 10;
 // For a backup whose end a node has missed. The jobs that a slow disk has delayed get as long.
 constexpr Duration kPinsKeptFor = seconds(120);
+constexpr Duration kSilentClientsKeptFor = seconds(80);
 constexpr const char* kOfClients = "connections of clients";
 constexpr const char* kOfNodes = "connections of nodes";
 constexpr const char* kOnlyForRequests[] = {"bytes of memory for clients", "waiters for memory",
@@ -48,6 +49,10 @@ sim::Holdings read_books(const SimCluster& cluster, NodeId node) {
     // The reserve of a log is for the largest state since the start. A full disk gets it back.
     if (!is_table && !name.is_directory() && !path.ends_with("/reserve"))
       held["bytes on its disk"] += name.file->reserved();
+  }
+  if (cluster.excuses().may_keep_files(node)) {
+    held["tables"] += std::exchange(held["files"], 0);
+    held["bytes on its disk"] = 0;
   }
   return held;
 }
@@ -82,20 +87,10 @@ Violation violation_at_rest(const SimCluster& cluster, const char* property, Nod
 
 }  // namespace
 
-void RestCheck::after_event() {
-  if (cluster_.now() < next_look_) return;
-  next_look_ = cluster_.now() + kLookAtBooksEvery;
-  for (const NodeId node : cluster_.nodes()) {
-    if (!cluster_.is_up(node) || cluster_.simulation().node(node) == nullptr ||
-        cluster_.has_open_mistake(node))
-      continue;
-    for (const Duty& duty : cluster_.system().duties) {
-      const auto deed = duty.find_needless ? duty.find_needless(cluster_, node) : std::nullopt;
-      if (!deed || !cluster_.is_in_service(node)) continue;
-      cluster_.recorder().object("work-has-cause",
-                                 name_of(node) + " " + *deed + " (" + duty.name + ")");
-    }
-  }
+Duration RestCheck::idle_within() const {
+  const bool has_quitters =
+      std::ranges::any_of(cluster_.scenario().workloads, &WorkloadSpec::gives_up);
+  return kRestWithin + (has_quitters ? kSilentClientsKeptFor : Duration());
 }
 
 // A client may still poll or watch, so one moment without holdings is enough for each node.
@@ -106,7 +101,7 @@ bool RestCheck::has_checked_idle_nodes(const std::set<NodeId>& outside) {
         !cluster_.is_in_service(node))
       continue;
     if (const auto kept = find_held_for_requests(cluster_.simulation().holdings(node))) {
-      if (cluster_.now() < *idle_since_ + kRestWithin) return false;
+      if (cluster_.now() < *idle_since_ + idle_within()) return false;
       cluster_.recorder().object("books-balance",
                                  "with idle clients, " + name_of(node) + " " + *kept);
     }

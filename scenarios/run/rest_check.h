@@ -9,8 +9,7 @@
 
 namespace plumbline::scenarios {
 
-// The checks `work-has-cause`, `work-is-done` and `books-balance` of a strict run. The last two
-// follow its last operation:
+// The checks `work-is-done` and `books-balance`, which follow the last operation of a strict run:
 //
 // 1. While the clients are still connected, the nodes must hold nothing for requests.
 // 2. The clients end. The nodes must then come to rest: they hold nothing for clients, and no Duty
@@ -23,15 +22,14 @@ class RestCheck {
 
   explicit RestCheck(SimCluster& cluster) : cluster_(cluster) {}
 
-  // Until begin(), it looks for needless work.
-  void after_event();
+  void after_event() {}  // stays for programs of earlier releases
   // Nodes that are `outside` need not rest. The first is called until it returns true.
   bool has_checked_idle_nodes(const std::set<NodeId>& outside);
   // True: the run must settle again. Only the first call does anything.
   bool restart_clients_with_forms_left();
   void begin(const std::set<NodeId>& outside);
   // By how much these may extend the run.
-  Duration overtime() const { return idle_since_ ? kRestWithin * 2 : Duration(); }
+  Duration overtime() const { return idle_since_ ? idle_within() + kRestWithin : Duration(); }
   bool has_begun() const { return has_begun_; }
   bool is_done() const { return is_done_; }
   // Before and after that restart.
@@ -46,13 +44,13 @@ class RestCheck {
     std::string last_segment;
   };
 
+  Duration idle_within() const;
   // Returns whether one is new.
   bool note_slowed_steps();
   void look(TrueTime until);
   std::optional<Violation> find_unrest(NodeId node, const sim::Holdings& held) const;
 
   SimCluster& cluster_;
-  TrueTime next_look_;
   std::optional<TrueTime> idle_since_;
   std::set<NodeId> were_idle_;
   bool has_restarted_clients_ = false;

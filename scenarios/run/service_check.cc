@@ -1,4 +1,5 @@
 #include "scenarios/run/service_check.h"
+#include "scenarios/workload/reach.h"
 
 #include <algorithm>
 #include <string>
@@ -121,7 +122,12 @@ std::optional<Violation> ServiceCheck::find_long_wait(const ClientSlot& client) 
 std::optional<Violation> ServiceCheck::find_failures(const ClientSlot& client,
                                                      const Period& period) const {
   const Duration bound = milliseconds(client.spec.served_within_ms);
-  if (period.healthy.empty() || period.to < period.from + bound) return std::nullopt;
+  const auto is_usable = [&](NodeId node) {
+    return is_among_servers(node, client.spec.servers_known, client, cluster_.scenario()) &&
+           is_among_servers(node, client.spec.servers_reached, client, cluster_.scenario());
+  };
+  if (std::ranges::none_of(period.healthy, is_usable) || period.to < period.from + bound)
+    return std::nullopt;
   const std::size_t excused = cluster_.nodes().size() - period.healthy.size() + 1;
   TrueTime since = TrueTime::never();
   std::size_t failures = 0;

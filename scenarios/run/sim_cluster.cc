@@ -162,7 +162,7 @@ void SimCluster::freeze_wall_clock(NodeId node, bool frozen) {
 
 void SimCluster::set_disk_fault(NodeId node, const DiskFault& fault) {
   const bool harmless = fault.write_error_ppm == 0 && fault.read_error_ppm == 0 &&
-                        fault.sync_error_ppm == 0 && !fault.full;
+                        fault.sync_error_ppm == 0 && fault.call_error_ppm == 0 && !fault.full;
   if (!harmless) tormented_.insert(node);
   if (fault.reuses_space && limited_.insert(node).second)
     simulation_.set_disk_capacity(node, simulation_.disk(node).reserved());
@@ -176,7 +176,8 @@ void SimCluster::set_disk_fault(NodeId node, const DiskFault& fault) {
                                .sync_error_ppm = static_cast<std::uint32_t>(fault.sync_error_ppm),
                                .full = fault.full && !fault.reuses_space,
                                .lying_sync = fault.lies_about_sync,
-                               .slow_percent = fault.slow_percent});
+                               .slow_percent = fault.slow_percent,
+                               .call_error_ppm = static_cast<std::uint32_t>(fault.call_error_ppm)});
 }
 
 bool SimCluster::disk_was_tormented(NodeId node) const { return tormented_.count(node) != 0; }

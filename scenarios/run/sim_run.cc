@@ -132,7 +132,6 @@ SimRun::SimRun(const RunRequest& request)
     if (is_reloading()) return;
     if (service_) service_->after_event();
     if (causes_) causes_->after_event();
-    if (rest_) rest_->after_event();
     if (!checks) return;
     cluster_.after_event(node);
     cluster_.memory().after_event(node);

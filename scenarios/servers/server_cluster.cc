@@ -138,7 +138,7 @@ bool ServerCluster::can(FaultKind kind) const {
   if (kind == kClientPause) return has_script_clients();
   if (const std::optional<bool> by_script = file().can_make(kind)) return *by_script;
   return SimCluster::can(kind) && kind != kStaleRead && kind != kDuplicate && kind != kWipe &&
-         family_of(kind) != scenarios::FaultFamily::kMoment;
+         kind != kDiskCallError && family_of(kind) != scenarios::FaultFamily::kMoment;
 }
 
 void ServerCluster::start(NodeId node) {

@@ -217,6 +217,10 @@ constexpr FaultShape kShapes[] = {
     {kLostAnswer, "lost-answer", kMom, Targets::kAny, kSpan, 1, kMinuteUs, kMicros,
      "At failpoints, a few tasks lose the answer to a call, and wait for up to this time.",
      kOnlyIfNamed},
+    {kDiskCallError, "disk-call-error", kDsk, kNodes, kSpan, 1, kMillion, kPpm,
+     "Rare calls fail, also of open, rename and remove; a node that halts is soon started again.",
+     kOnlyIfNamed | kTakesDown, kApplied,
+     levels({5'000, 10'000}, {10'000, 30'000}, {30'000, 60'000})},
 };
 
 constexpr bool in_order() {
@@ -226,7 +230,7 @@ constexpr bool in_order() {
   return true;
 }
 static_assert(in_order(), "shape_of() indexes by kind");
-static_assert(std::size(kShapes) == static_cast<std::size_t>(kLostAnswer) + 1);
+static_assert(std::size(kShapes) == static_cast<std::size_t>(kDiskCallError) + 1);
 
 }  // namespace
 

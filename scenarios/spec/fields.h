@@ -213,6 +213,17 @@ void fields(V& v, WorkloadSpec& s) {
     {.doc = "Share of requests that a client never finishes, or whose answer it reads slowly or "
             "never, per million.",
      .high = kPpmMax});
+  v("gives_up", s.gives_up,
+    {.doc = "The clients leave stalled connections open to the end, and abandon some locks and "
+            "leases."});
+  v("servers_known", s.servers_known,
+    {.doc = "Number of initial nodes in a client's list of servers. Default: all nodes.",
+     .low = 1,
+     .high = 50});
+  v("servers_reached", s.servers_reached,
+    {.doc = "Number of initial nodes that a client can connect to. Default: all nodes.",
+     .low = 1,
+     .high = 50});
 }
 
 template <class V>
@@ -244,6 +255,10 @@ void fields(V& v, Swarm& s) {
   v("extras_ppm", s.extras_ppm,
     {.doc = "Share of the simulated seeds that also get `disk-full` with amount 2, and of those "
             "that get `lost-answer`, per million.",
+     .high = kPpmMax});
+  v("variety_ppm", s.variety_ppm,
+    {.doc = "Probability of each variation of a simulated seed, per million: a smaller size, "
+            "clients with few servers or that give up, `disk-call-error`, or more unusual paths.",
      .high = kPpmMax});
 }
 

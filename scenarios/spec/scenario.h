@@ -95,6 +95,7 @@ enum class FaultKind {
   kClientPause,
   kOwn,
   kLostAnswer,
+  kDiskCallError,
 };
 
 enum class FaultFamily {
@@ -201,6 +202,8 @@ struct Swarm {
   std::optional<Range> moments = {};
   // The share of seeds with limited disks, and of those with lost answers, whatever `kinds` has.
   std::optional<Range> extras_ppm = {};
+  // The chance of each change that explore/swarm_variety.h makes to a seed.
+  std::optional<std::int64_t> variety_ppm = {};
 
   friend bool operator==(const Swarm&, const Swarm&) = default;
 };
@@ -223,6 +226,11 @@ struct WorkloadSpec {
   // Also during faults, an operation ends within this time, and a client that keeps trying succeeds
   // within it while a healthy majority exists (run/service_check.h). 0: not checked.
   std::int64_t served_within_ms = 0;
+  // A client leaves its stalled connections open to the end, and abandons some locks and leases.
+  bool gives_up = false;
+  // How many initial nodes a client has in its list, and can connect to (workload/reach.h).
+  std::optional<Range> servers_known = {};
+  std::optional<Range> servers_reached = {};
 
   friend bool operator==(const WorkloadSpec&, const WorkloadSpec&) = default;
 };

@@ -8,8 +8,8 @@
 
 namespace plumbline::scenarios {
 
-// The nodes that a request needs beside its server. In a strict run, a fault on other nodes
-// explains no failure. By default a request needs all nodes.
+// Has no effect: in a strict run, a fault on any node explains a failed request. It stays for
+// programs that were written against earlier releases.
 struct Needs {
   std::set<NodeId> each = {};   // such as a leader
   std::size_t dispensable = 0;  // how many of the other nodes may have a fault

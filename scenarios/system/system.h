@@ -51,6 +51,8 @@ struct Option {
   std::string description;
   Range value = 0;         // of scenarios that do not give it
   Range allowed = {0, 1};  // both ends included
+  // For a size that changes no answer: with Swarm::variety_ppm, some seeds draw it from this range.
+  std::optional<Range> varied = {};
 };
 
 // The nodes and clients of a simulated cluster, by number; nullptr stands for one that is down.
@@ -142,7 +144,7 @@ struct Allowance {
   // If there are any: a request of such a form was open within the settling time before.
   std::vector<std::string> causes = {};
   std::function<bool(const Scenario& drawn)> applies = {};  // absent: always
-  bool needs_fault = false;  // on any node, for a request that needs all of them
+  bool needs_fault = false;  // it holds only among faults, or while a node is lost
   // It covers missing answers and true outages, but makes no reason of a refusal true.
   bool only_outages = false;
   std::vector<Why> reasons = {};  // if there are any: the request has failed with one of them
@@ -155,7 +157,7 @@ struct Duty {
 
   std::string name;
   Find find_undone;         // is asked at rest, when the condition must be false; may be absent
-  Find find_needless = {};  // is asked during the run, for work that lacked its condition
+  Find find_needless = {};  // is never asked; it stays for programs of earlier releases
   // Only if the scenario slows this work down: how far it is. Each new answer restarts the time in
   // which the nodes must come to rest.
   Find find_slowed_step = {};
@@ -242,7 +244,7 @@ struct System {
   std::function<void(Scenario& drawn)> keep_contract = {};
 
   // -- For strict runs.
-  Needs needs = {};  // SimCluster::needs() may let them change during a run
+  Needs needs = {};  // has no effect
   std::vector<Allowance> allowances = {};
   std::vector<Duty> duties = {};
   std::optional<Restorable> restorable = {};
@@ -258,6 +260,9 @@ struct System {
   // The last round may repeat the random choices of an earlier operation. The workloads must then
   // take all that is unique from the operation's number, and not from ClientLoop::key_for().
   bool repeats_choices = false;
+  // The workloads for whose clients any one server is enough. With Swarm::variety_ppm, they know or
+  // reach only a few in some seeds.
+  std::vector<std::string> served_by_any_node = {};
 
   const Workload* find_workload(std::string_view workload) const;
 };

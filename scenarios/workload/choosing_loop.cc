@@ -24,6 +24,10 @@ std::uint64_t ChoosingLoop::below(std::uint64_t bound) {
   return bits_ % bound;
 }
 
+bool ChoosingLoop::gives_up() const {
+  return context_.slot.spec.gives_up && !context_.faults_over && draw("workload.gives_up", 3) == 0;
+}
+
 Instant ChoosingLoop::after_ms(std::int64_t time) const {
   return context_.world.clock.now() + milliseconds(time);
 }

@@ -38,6 +38,9 @@ class ChoosingLoop : public ClientLoop {
     return all.begin()[below(all.size())];
   }
 
+  // Whether the client abandons what this operation holds, so that the server must end it.
+  bool gives_up() const;
+
   Instant after_ms(std::int64_t time) const;
   // Of an operation, and of one of its attempts, if it begins now.
   Instant deadline() const { return after_ms(context_.slot.spec.timeout_ms); }

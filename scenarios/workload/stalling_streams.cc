@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "nodes/fiber/sync.h"
+#include "scenarios/workload/reach.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -16,6 +18,7 @@ constexpr trace::Kind kReadsSlowly{"client.reads_slowly", "begins to read a conn
 
 constexpr std::size_t kSlowReadBytes = 2048;
 constexpr Duration kSlowReadPause = milliseconds(10);
+constexpr Duration kRefusedAfter = milliseconds(1);
 constexpr Duration kLookForPeaceEvery = milliseconds(250);
 
 // What the connections of one client share.
@@ -100,6 +103,7 @@ class StallingStream final : public Stream {
     world_.tasks.spawn("stall", [context = stalls_->context,
                                  stream = std::exchange(stream_, nullptr)](Yield& its) {
       World& world = context.world;
+      if (context.slot.spec.gives_up) fiber::Event().wait(its);
       while (!context.faults_over)
         world.tasks.sleep_until(its, world.clock.now() + kLookForPeaceEvery);
       stream->reset();
@@ -115,14 +119,27 @@ class StallingStream final : public Stream {
   bool is_slow_ = false;
 };
 
+// Empty: the client knows all.
+std::vector<Server> known_servers(const ClientContext& context) {
+  const std::optional<Range>& few = context.slot.spec.servers_known;
+  std::vector<Server> known;
+  for (const Server& server : context.servers) {
+    if (few && is_among_servers(server.node, few, context.slot, context.scenario))
+      known.push_back(server);
+  }
+  return known;
+}
+
 class StallingClient final : public Node, private Streams {
  public:
   StallingClient(const Workload& workload, ClientContext context, World& world)
       : stalls_(std::make_shared<Stalls>(Stalls{context})),
         world_{world.self, world.incarnation, world.clock,  world.tasks,   world.transport,
                *this,      world.disk,        world.random, world.workers, world.trace},
+        known_(known_servers(context)),
         client_(workload.make_client({world_, context.slot, context.recorder, context.random,
-                                      context.scenario, context.servers, context.faults_over})) {}
+                                      context.scenario, known_.empty() ? context.servers : known_,
+                                      context.faults_over})) {}
 
   const Node* client() const { return client_.get(); }
 
@@ -132,20 +149,32 @@ class StallingClient final : public Node, private Streams {
   }
 
   Result<std::unique_ptr<Stream>> connect(Yield& yield, const Address& address) override {
-    auto stream = stalls_->context.world.streams.connect(yield, address);
-    if (stream) *stream = std::make_unique<StallingStream>(stalls_, std::move(*stream));
+    const ClientContext& context = stalls_->context;
+    const WorkloadSpec& spec = context.slot.spec;
+    const auto server = std::ranges::find(context.servers, address, &Server::address);
+    if (server != context.servers.end() &&
+        !is_among_servers(server->node, spec.servers_reached, context.slot, context.scenario)) {
+      world_.tasks.sleep_until(yield, world_.clock.now() + kRefusedAfter);
+      return Error{Errc::kRefused, "no route to " + address.host};
+    }
+    auto stream = context.world.streams.connect(yield, address);
+    if (stream && spec.stall_ppm.low != 0)
+      *stream = std::make_unique<StallingStream>(stalls_, std::move(*stream));
     return stream;
   }
 
   const std::shared_ptr<Stalls> stalls_;
   World world_;
+  const std::vector<Server> known_;
   const std::unique_ptr<Node> client_;
 };
 
 }  // namespace
 
 std::unique_ptr<Node> make_client_with_stalls(const Workload& workload, ClientContext context) {
-  if (context.slot.spec.stall_ppm.low == 0) return workload.make_client(context);
+  const WorkloadSpec& spec = context.slot.spec;
+  if (spec.stall_ppm.low == 0 && !spec.servers_known && !spec.servers_reached)
+    return workload.make_client(context);
   return std::make_unique<StallingClient>(workload, context, context.world);
 }
 

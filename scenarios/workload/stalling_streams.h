@@ -15,7 +15,9 @@ namespace plumbline::scenarios {
 //
 // In the first two cases the workload sees a broken connection and goes on with a new one, while
 // the server's end stays open. So this works with each protocol, and the usual checks apply.
-// A stall is a fault, so it ends with the other faults.
+// A stall is a fault, so it ends with the other faults. With `gives_up`, the connection stays open.
+//
+// The client also gets only its `servers_known`, and connects only to its `servers_reached`.
 std::unique_ptr<Node> make_client_with_stalls(const Workload& workload, ClientContext context);
 
 // For a result of that function, or null: the node that the workload has made.

@@ -22,7 +22,8 @@ inline bool operator==(const LinkFault& a, const LinkFault& b) {
 inline bool operator==(const DiskFault& a, const DiskFault& b) {
   return a.write_error_ppm == b.write_error_ppm && a.read_error_ppm == b.read_error_ppm &&
          a.sync_error_ppm == b.sync_error_ppm && a.slow_percent == b.slow_percent &&
-         a.full == b.full && a.lies_about_sync == b.lies_about_sync;
+         a.call_error_ppm == b.call_error_ppm && a.full == b.full &&
+         a.lies_about_sync == b.lies_about_sync;
 }
 
 // A cluster that does nothing but keep what it was told, and a queue of calls to come.
@@ -33,6 +34,7 @@ class FakeCluster : public Cluster, public Group {
     bool paused = false;
     bool dies_in_disk_call = false;
     bool frozen = false;
+    bool halts = false;
     std::uint64_t processor_percent = 100;
     std::int64_t drift_ppm = 0;
     Duration wall_step;
@@ -105,6 +107,7 @@ class FakeCluster : public Cluster, public Group {
   const std::vector<NodeId>& nodes() const override { return ids_; }
   std::int64_t zone_of(NodeId node) const override { return node.value % 3; }
   bool is_up(NodeId id) const override { return state_.at(id).up; }
+  bool has_halted(NodeId id) const override { return !is_up(id) && state_.at(id).halts; }
   std::optional<NodeId> leader() const override { return leader_; }
   void start(NodeId id) override {
     told("start", id);

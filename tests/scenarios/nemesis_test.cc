@@ -440,6 +440,19 @@ TEST_F(NemesisTest, ANodeThatStoppedOverADiskFaultIsStartedAtItsEnd) {
   }
 }
 
+TEST_F(NemesisTest, ANodeThatStoppedOverAFailedCallStartsAgainUnderThatFault) {
+  arm({fault(1, FaultKind::kDiskCallError, 10, 2'000, {2}, 9)});
+  run_until_ms(20);
+  cluster_.node(2).up = false;
+  cluster_.node(2).halts = true;
+  run_until_ms(1'000);
+  cluster_.node(2).halts = false;
+  EXPECT_TRUE(cluster_.node(2).up);
+  EXPECT_EQ(cluster_.node(2).disk, (DiskFault{.call_error_ppm = 9}));
+  run_until_ms(2'000);
+  EXPECT_TRUE(cluster_.is_healed());
+}
+
 TEST_F(NemesisTest, ButNotWhileAnotherFaultHoldsItDown) {
   arm({fault(1, FaultKind::kDiskFull, 10, 30, {2}), fault(2, FaultKind::kKill, 20, 40, {2})});
   run_until_ms(35);

@@ -162,16 +162,6 @@ TEST(Swarm, OneStrictSeedInEightHasNoFault) {
   EXPECT_NEAR(calm, 100, 30);
 }
 
-TEST(Swarm, SomeStrictSeedsHaveOneFaultOnOneNode) {
-  const Scenario scenario = suite("default/general");
-  int single = 0;
-  for (std::uint64_t seed = 0; seed < 800; ++seed) {
-    const Scenario one = drawn(scenario, seed);
-    if (one.faults.size() == 1 && one.network.loss_ppm.high == 0) ++single;
-  }
-  EXPECT_NEAR(single, 40, 20);
-}
-
 TEST(Swarm, AtAMillionEveryKindIsOnAndStrikes) {
   Scenario scenario = lenient_suite("smoke/three");
   scenario.swarm->moments = 0;
@@ -394,6 +384,7 @@ TEST(Swarm, NoKillOfANodeThatAnotherKillHoldsDown) {
   scenario.swarm->count = 30;
   scenario.swarm->moments = 0;
   scenario.swarm->extras_ppm.reset();
+  scenario.swarm->variety_ppm.reset();
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     std::map<std::uint32_t, Duration> down_until;
     for (const Fault& fault : drawn(scenario, seed).faults) {

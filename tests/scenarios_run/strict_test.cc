@@ -6,7 +6,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -95,27 +94,27 @@ TEST_F(StrictRuns, AFaultExcusesRefusalsUntilTheSystemHasSettled) {
   scenario.faults = {fault(1, FaultKind::kPause, seconds(4), milliseconds(1'100), {1})};
   const RunResult excused = result();
   EXPECT_EQ(excused.verdict, RunVerdict::kPass) << excused.sentence;
-  EXPECT_GE(excused.excuses.at("a request fails near a fault"), 9U);
+  EXPECT_GE(excused.excuses.at("a request is not served while faults or losses go on"), 9U);
   scenario.faults.front().duration = milliseconds(500);
   EXPECT_EQ(result().property, "failure-has-cause");
 }
 
-TEST_F(StrictRuns, AFaultExcusesOnlyRequestsThatNeedItsNodes) {
-  answer_in_the_sixth_second(marks::Answer::kFailed, "busy");
-  const auto passes_with_pause_of = [&](const std::vector<std::uint32_t>& nodes) {
-    scenario.faults = {fault(1, FaultKind::kPause, seconds(4), seconds(2), nodes)};
-    return result().verdict == RunVerdict::kPass;
-  };
-  scenario.cluster.nodes = 4;
-  EXPECT_TRUE(passes_with_pause_of({3}));
-  system.needs = {.each = {NodeId(1)}, .dispensable = 1};
-  EXPECT_FALSE(passes_with_pause_of({3}));
-  EXPECT_TRUE(passes_with_pause_of({1}));
-  EXPECT_TRUE(passes_with_pause_of({2}));
-  EXPECT_TRUE(passes_with_pause_of({3, 4}));
-  system.allowances = {{.name = "a put asks all nodes", .needs_fault = true}};
-  EXPECT_TRUE(passes_with_pause_of({3}));
+TEST_F(StrictRuns, AFaultOnAnyNodeExcusesARefusalThatClaimsNoFact) {
+  answer_in_the_sixth_second(marks::Answer::kFailed, "busy", {{why::kBacklog, "busy"}});
+  system.needs = {.each = {NodeId(1)}, .dispensable = 1};  // has no effect
+  scenario.faults = {fault(1, FaultKind::kPause, seconds(4), seconds(2), {3})};
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
   scenario.faults = {};
+  system.allowances = {{.name = "a put asks all nodes", .needs_fault = true}};
+  EXPECT_EQ(result().property, "failure-has-cause");
+}
+
+TEST_F(StrictRuns, OnlyAServerThatTheClientCannotReachMayFailIt) {
+  answer_in_the_sixth_second(marks::Answer::kFailed, "connection refused");
+  scenario.cluster.nodes = 4;  // the client reaches n2 last
+  scenario.workloads.front().servers_reached = 3;
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+  scenario.workloads.front().servers_reached = 4;
   EXPECT_EQ(result().property, "failure-has-cause");
 }
 
@@ -137,24 +136,18 @@ TEST_F(StrictRuns, ARefusalPassesOnlyIfItsReasonWasTrue) {
   EXPECT_EQ(result().verdict, RunVerdict::kPass);
 }
 
-TEST_F(StrictRuns, AJobPassesOnlyIfItsReasonWasTrueSinceTheLastOne) {
-  const auto observe = [](const SimCluster& cluster, NodeId node, Facts& facts) {
-    facts.flags = cluster.simulation().disk_faults(node).full ? 1 : 0;
+TEST_F(StrictRuns, ANodeMayLackSpaceOnlyFromItsFaultToTheFinalPhase) {
+  scenario.faults = {fault(1, FaultKind::kDiskFull, seconds(3), seconds(2), {2})};
+  SimRun whole({.system = &system, .scenario = scenario});
+  whole.run();
+  const auto may_lack_space = [&](std::uint32_t node, int second) {
+    const TrueTime at = TrueTime{} + seconds(second);
+    return whole.cluster().excuses().may_lack_space(NodeId(node), at, at);
   };
-  const auto was_full = [](const Refused& job) { return job.had(1, job.request.server); };
-  system.reasons = std::make_shared<Reasons>(Reasons{{observe}, {{why::kDiskFull, was_full}}});
-  scenario.faults = {fault(1, FaultKind::kDiskFull, seconds(1), seconds(2), {2})};
-  int second = 0;
-  std::set<int> with_job{5};
-  each_second = [&](World& world, Hoarder&) {
-    if (world.self == NodeId(2) && with_job.contains(++second))
-      marks::begin_job("to free space", why::kDiskFull);
-  };
-  EXPECT_EQ(result().verdict, RunVerdict::kPass);
-  second = 0;
-  with_job.insert(6);
-  EXPECT_THAT(result().sentence,
-              HasSubstr("n2 begins to free space, but it is not true that a disk was full"));
+  EXPECT_TRUE(may_lack_space(2, 4));
+  EXPECT_FALSE(may_lack_space(1, 4));
+  EXPECT_FALSE(may_lack_space(2, 2));
+  EXPECT_FALSE(may_lack_space(2, 7));
 }
 
 TEST_F(StrictRuns, ADeclinedRequestNeedsAModel) {
@@ -162,16 +155,16 @@ TEST_F(StrictRuns, ADeclinedRequestNeedsAModel) {
   EXPECT_EQ(result().verdict, RunVerdict::kPass);
   system.reasons =
       std::make_shared<Reasons>(Reasons{.has_model = [](const Refused&) { return false; }});
-  EXPECT_THAT(result().sentence, HasSubstr("no reason that a model judges"));
+  EXPECT_THAT(result().sentence, HasSubstr("no fault explains that"));
 }
 
 TEST_F(StrictRuns, WordsGiveARefusalNoReason) {
   system.reasons =
       std::make_shared<Reasons>(Reasons{.has_model = [](const Refused&) { return false; }});
-  scenario.faults = {fault(1, FaultKind::kPause, seconds(4), seconds(3), {2})};
+  system.allowances = {{.name = "a wait", .only_outages = true, .reasons = {why::kLate}}};
   const char* const answer = "500 the parser has timed out";
   answer_in_the_sixth_second(marks::Answer::kFailed, answer, {{why::kLate, "request timed out"}});
-  EXPECT_THAT(result().sentence, HasSubstr("no reason that a model judges"));
+  EXPECT_THAT(result().sentence, HasSubstr("no fault explains that"));
   answer_in_the_sixth_second(marks::Answer::kFailed, "504 too slow", {{why::kLate, "too slow"}});
   EXPECT_EQ(result().verdict, RunVerdict::kPass);
 }
@@ -278,7 +271,7 @@ TEST_F(StrictRuns, TasksAreCountedWithoutMarks) {
   EXPECT_EQ(result().property, "books-balance");
 }
 
-TEST_F(StrictRuns, ADutyIsJudgedBothWays) {
+TEST_F(StrictRuns, ADutyIsJudgedOnlyAtRest) {
   const auto until = [](Duration end) -> Duty::Find {
     return [end](SimCluster& cluster, NodeId) {
       return cluster.now() < TrueTime{} + end ? std::optional<std::string>("is odd") : std::nullopt;
@@ -289,7 +282,8 @@ TEST_F(StrictRuns, ADutyIsJudgedBothWays) {
   system.duties = {{"a chore", until(seconds(60))}};
   EXPECT_EQ(result().property, "work-is-done");
   system.duties = {{"a chore", {}, until(seconds(1))}};
-  EXPECT_EQ(result().property, "work-has-cause");
+  each_second = [](World&, Hoarder&) { marks::begin_job("to free space", why::kDiskFull); };
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
 }
 
 TEST_F(StrictRuns, SlowedWorkGetsMoreTimeOnlyWhileItAdvances) {

@@ -264,6 +264,20 @@ TEST(DiskFault, AFailedSyncForgetsWhatItDidNotWrite) {
   EXPECT_EQ(durable, (std::set<std::string>{"oo", "on", "no", "nn"}));
 }
 
+TEST(DiskFault, CallErrorsPreferARareCallToARepeatedOne) {
+  OneDisk one;
+  one.put("f", "x");
+  auto file = one.open("f");
+  one.simulation.set_disk_faults(kOne, {.call_error_ppm = 1'000'000});
+  int failed = 0;
+  for (int i = 0; i < 1'000; ++i) failed += file->write(one.never(), 0, "x").ok() ? 0 : 1;
+  EXPECT_GE(failed, 2);
+  EXPECT_LT(failed, 25);
+  EXPECT_EQ(one.disk().remove(one.never(), "f").error().code, Errc::kIo);
+  one.simulation.set_disk_faults(kOne, {});
+  EXPECT_EQ(one.content("f"), "x");
+}
+
 TEST(DiskFault, AFullDiskRefusesGrowthButNotAllocatedSpace) {
   OneDisk one;
   one.put("f", "x");

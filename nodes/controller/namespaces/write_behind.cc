@@ -90,7 +90,7 @@ Status WriteBehind::enqueue(Yield& yield, const Batch& batch) {
     queue_.push_back({batch.commands[i], executed.position.digest, weight});
     weight_ += weight;
   }
-  if (weight_ >= kDueWeight) is_due_.set();
+  if (weight_ >= marks::limit("controller.due_early", kDueWeight, 0)) is_due_.set();
   if (!std::exchange(has_fiber_, true)) {
     world_.tasks.spawn("write_behind",
                        [self = shared_from_this()](Yield& own) { self->write_queue(own); });

@@ -1,6 +1,7 @@
 #include "nodes/ring/discovery/table.h"
 
 #include "network/etcd/messages.pb.h"
+#include "nodes/base/marks.h"
 #include "nodes/base/why.h"
 
 namespace plumbline::discovery {
@@ -66,7 +67,9 @@ Status Table::replace(Yield& yield, const Row& read, const std::optional<Bytes>&
   pb::TxnResponse response;
   if (!answer.status.ok() || !response.ParseFromString(answer.response)) return no_majority();
   if (!response.succeeded()) return Error{Errc::kExists, "another request came first; try again"};
-  if (answer.revision.value % kRevisionsPerCompaction == 0) {
+  if (answer.revision.value %
+          marks::limit("discovery.early_compaction", kRevisionsPerCompaction, 1) ==
+      0) {
     pb::CompactionRequest compaction;
     compaction.set_revision(static_cast<std::int64_t>(answer.revision.value));
     run(yield, etcd::Method::kCompact, compaction.SerializeAsString());

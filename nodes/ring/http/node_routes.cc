@@ -4,6 +4,7 @@
 #include "network/http1/path.h"
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/marks.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/base/why.h"
 #include "nodes/ring/codec.h"
@@ -131,7 +132,8 @@ Response list_copies(Yield& /*yield*/, Node& node, const Request& /*request*/) {
     bool is_open = true;
     node.local().get_all_no_value(yield, [&](const Entry& entry, std::uint64_t digest) {
       lines += describe_copy(node, entry, digest);
-      if (lines.size() >= kListChunkBytes) is_open = write(std::exchange(lines, {}));
+      if (lines.size() >= marks::limit("ring.short_chunk", kListChunkBytes, 1))
+        is_open = write(std::exchange(lines, {}));
       return is_open;
     });
     return is_open && write(lines);

@@ -5,6 +5,7 @@
 
 #include "nodes/base/crc32c.h"
 #include "nodes/base/little_endian.h"
+#include "nodes/base/marks.h"
 
 namespace plumbline::backup {
 namespace {
@@ -46,7 +47,7 @@ bool Writer::add(BytesView key, BytesView value) {
   append_number(records_, static_cast<std::uint32_t>(key.size()));
   append_number(records_, static_cast<std::uint32_t>(value.size()));
   records_.append(key).append(value);
-  return records_.size() < kBlockBytes || send_block();
+  return records_.size() < marks::limit("backup.short_block", kBlockBytes, 1) || send_block();
 }
 
 bool Writer::finish() { return (records_.empty() || send_block()) && send_block(); }

@@ -304,7 +304,8 @@ void Executor::forward_waiting(Yield& yield) {
   while (!to_forward_.empty()) {
     replica::Proposal& next = to_forward_.front();
     bytes += next.command.size();
-    if (!waiting.empty() && bytes > kForwardedBytesMax) break;
+    if (!waiting.empty() && bytes > marks::limit("forward.short_batch", kForwardedBytesMax, 0))
+      break;
     message.add_commands(Bytes(next.command.view()));
     waiting.push_back(std::move(next.done));
     to_forward_.pop_front();

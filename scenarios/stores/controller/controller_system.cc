@@ -19,6 +19,7 @@
 #include "scenarios/stores/raft/monitor_workload.h"
 #include "scenarios/stores/raft/raft_cluster.h"
 #include "scenarios/stores/raft/replica_system.h"
+#include "scenarios/stores/raft/sizes.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -101,6 +102,8 @@ std::unique_ptr<Node> make_any_client(ClientContext context) {
 void add_strict_rules(System& controller) {
   controller.reasons = controller_reasons();
   controller.repeats_choices = true;
+  controller.served_by_any_node = {"value", "batch", "crash",     "ttl", "counter",
+                                   "lock",  "cache", "hand-over", "any"};
   controller.duties = controller_duties();
 }
 
@@ -117,8 +120,7 @@ controller::Options simulated_controller_options(const Scenario& scenario) {
   }
   if (const auto age = option_or_zero(scenario, "history_ms"))
     options.history_age = milliseconds(age);
-  if (const auto streams = option_or_zero(scenario, "streams_max"))
-    options.streams_max = static_cast<std::size_t>(streams);
+  take_size(scenario, "streams_max", options.streams_max);
   return options;
 }
 

@@ -82,6 +82,7 @@ class LockClient final : public ControllerLoop {
     const auto token = static_cast<std::int64_t>(taken.revision.value);
     index = invoked(Function::kWrite, kResource, Values(1, Values{token, id}));
     answered(index, use_resource(yield, token));
+    if (is_atomic_ && gives_up()) return;  // the TTL must free the lock
 
     client::KeyWrite release{kLock};
     if (is_atomic_) release.if_revision = taken.revision;

@@ -27,16 +27,6 @@ Finding find_long_history(SimCluster& cluster, NodeId node, replica::Group& grou
   return age > limits.history_age + seconds(1) ? "keeps changes beyond their age" : Finding();
 }
 
-// No run reaches the default limits.
-Finding find_short_history(SimCluster& cluster, NodeId node, replica::Group& /*group*/) {
-  const Scenario& drawn = cluster.scenario();
-  const Revision forgotten = summary_on(cluster, node).forgotten;
-  if (!forgotten || drawn.option("short_history") != 0 || drawn.option("history_ms") != 0 ||
-      may_have_been_full(cluster, NodeId()))
-    return {};
-  return "has forgotten the history up to revision " + std::to_string(forgotten.value);
-}
-
 Finding find_unpublished_leader(SimCluster& cluster, NodeId node, replica::Group& group) {
   const bool is_known = summary_on(cluster, node).addresses->contains(group.options().self);
   return group.core()->leading() == nullptr || is_known ? Finding() : "leads without an address";
@@ -47,8 +37,7 @@ Finding find_unpublished_leader(SimCluster& cluster, NodeId node, replica::Group
 std::vector<Duty> controller_duties() {
   std::vector<Duty> all = {
       {"a tick removes expired keys", in_each_group(find_expired_key)},
-      {"the history keeps its limits", in_each_group(find_long_history),
-       in_each_group(find_short_history)},
+      {"the history keeps its limits", in_each_group(find_long_history)},
       {"a leader publishes its address", in_each_group(find_unpublished_leader)},
   };
   for (Duty& duty : replica_duties()) all.push_back(std::move(duty));

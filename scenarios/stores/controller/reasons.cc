@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "nodes/controller/node.h"
-#include "scenarios/stores/raft/duties.h"
 #include "scenarios/stores/raft/reasons.h"
 
 namespace plumbline::scenarios {
@@ -26,8 +25,7 @@ std::shared_ptr<const Reasons> controller_reasons() {
   own.all = {
       {why::kHistoryGone,
        [](const Refused& one) { return one.had(kHasShortenedHistory, one.request.server); }},
-      {why::kNoRoomForBackup,
-       [](const Refused& one) { return may_have_been_full(one.cluster, one.request.server); }},
+      {why::kNoRoomForBackup, was_disk_full},
   };
   own.has_model = judged_by_models({"api"}, {why::kDenied, why::kNotFound, why::kOutdated});
   return with_shared_reasons(std::move(own));

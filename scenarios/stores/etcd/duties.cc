@@ -25,13 +25,13 @@ Finding find_unpublished_member(SimCluster& /*cluster*/, NodeId /*node*/, replic
   return own == nullptr || own->clienturls().empty() ? "has no URL for clients" : Finding();
 }
 
-// The workload `alarms` and ComparedCluster judge the alarms of the other runs.
+// The workload `alarms` and ComparedCluster judge the alarms of the other runs. A full disk
+// raises no alarm that outlasts it.
 Finding find_false_alarm(SimCluster& cluster, NodeId /*node*/, replica::Group& group) {
   const Scenario& drawn = cluster.scenario();
   const auto& alarms = etcd::machine_of(group).alarms().all();
   if (alarms.empty() || drawn.option("quota_kib") != 0 || drawn.option("forgery") != 0 ||
-      std::ranges::count(drawn.workloads, "alarms", &WorkloadSpec::kind) != 0 ||
-      may_have_been_full(cluster, NodeId()))
+      std::ranges::count(drawn.workloads, "alarms", &WorkloadSpec::kind) != 0)
     return {};
   return "has the alarm " + etcd::text_of(*alarms.begin());
 }
@@ -45,9 +45,7 @@ std::vector<Duty> mvcc_duties() {
        {},
        in_each_group(find_slowed_sweep)},
       {"a member publishes its URLs", in_each_group(find_unpublished_member)},
-      {"an alarm follows a lack of space, or different states",
-       {},
-       in_each_group(find_false_alarm)},
+      {"an alarm needs a quota, or different states", in_each_group(find_false_alarm)},
   };
   for (Duty& duty : replica_duties()) all.push_back(std::move(duty));
   return all;

@@ -19,6 +19,7 @@
 #include "scenarios/stores/raft/monitor_workload.h"
 #include "scenarios/stores/raft/operator_workload.h"
 #include "scenarios/stores/raft/replica_system.h"
+#include "scenarios/stores/raft/sizes.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -133,6 +134,7 @@ System mvcc_system() {
   };
   for (Option& option : protocol_and_limit_options()) mvcc.options.push_back(std::move(option));
   mvcc.options.push_back(upgrade_option());
+  add_engine_sizes(mvcc.options);
   add_refereed_workloads(mvcc);
   return mvcc;
 }

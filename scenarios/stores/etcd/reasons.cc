@@ -13,14 +13,13 @@ namespace {
 
 constexpr std::uint32_t kHasSpaceAlarm = kFirstFlagOfStore;
 constexpr std::uint32_t kHasCorruptAlarm = kFirstFlagOfStore << 1;
-constexpr std::uint32_t kHasGarbage = kFirstFlagOfStore << 2;
+constexpr std::uint32_t kHasCompacted = kFirstFlagOfStore << 2;
 
-// duties.cc demands a cause for each alarm.
 void observe_state(const SimCluster& cluster, NodeId node, Facts& facts) {
   const auto* const member = dynamic_cast<replica::Replica*>(cluster.simulation().node(node));
   if (member == nullptr || member->core() == nullptr) return;
   const etcd::Machine& machine = etcd::machine_of(*member->group(GroupId(1)));
-  if (machine.store().has_compacted_changes()) facts.flags |= kHasGarbage;
+  if (machine.compacted() > 0) facts.flags |= kHasCompacted;
   const auto& alarms = machine.alarms();
   if (alarms.has(etcdserverpb::NOSPACE)) facts.flags |= kHasSpaceAlarm;
   if (alarms.has(etcdserverpb::CORRUPT)) facts.flags |= kHasCorruptAlarm;
@@ -71,15 +70,10 @@ std::shared_ptr<const Reasons> mvcc_reasons() {
   own.all = {
       {why::kSpaceAlarm, [](const Refused& one) { return had_alarm(one, kHasSpaceAlarm); }},
       {why::kCorruptAlarm, [](const Refused& one) { return had_alarm(one, kHasCorruptAlarm); }},
-      {why::kLargeResponse,
-       [](const Refused& one) { return one.cluster.scenario().option("limits") >= 2; }},
       {why::kMalformed, [](const Refused& one) { return one.workload() == "limits"; }},
-      // A sweep whose answer was lost begins again.
-      {why::kCompacted,
-       [](const Refused& job) { return job.had(kHasGarbage) || was_unavailable(job); }},
-      {why::kHistoryGone, [](const Refused& one) { return one.had(kHasGarbage); }},
+      {why::kHistoryGone, [](const Refused& one) { return one.had(kHasCompacted); }},
       {why::kUnhealthy,
-       [](const Refused& one) { return one.had(kHasLaggard) || has_lacked_nodes(one); }},
+       [](const Refused& one) { return one.had(kHasLaggard) || was_unavailable(one); }},
   };
   const auto is_judged =
       judged_by_models({"accounts", "lease-calls", "limits", "members", "permissions"});

@@ -2,6 +2,7 @@
 
 #include "scenarios/stores/etcd/compared_cluster.h"
 #include "scenarios/stores/etcd/workloads/members_workload.h"
+#include "scenarios/stores/raft/sizes.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -43,6 +44,12 @@ std::vector<Option> protocol_and_limit_options() {
            "32 KiB; 2: none",
        .value = 0,
        .allowed = {0, 2}},
+      size_option("key_index_bytes", "the memory for the key index", {256, 16 << 10}),
+      size_option("slice_records", "the records in a slice of a large command", {1, 32}),
+      size_option("large_commit_bytes", "the size at which a command spills to the disk",
+                  {64, 4 << 10}),
+      size_option("watch_shared_bytes", "the memory for the events of all watchers", {1, 4 << 10}),
+      size_option("watch_response_bytes", "the events in one response", {1, 1 << 10}),
   };
 }
 
@@ -67,6 +74,7 @@ etcd::Options with_drawn_limits(const Scenario& scenario, etcd::Options options)
 
 etcd::Options simulated_mvcc_options(const Scenario& scenario, World& world) {
   etcd::Options options{.engine = kSmallEngine, .watches = kSmallWatches};
+  take_size(scenario, "slice_records", options.slicing.records);
   if (const std::int64_t pause = scenario.option("slices"); pause != 0) {
     options.slicing = {.records = 32, .pause = milliseconds(pause), .large_commit_bytes = 2 << 10};
     options.engine->flush_bytes = 4 << 10;  // parts of a command reach the tables
@@ -76,6 +84,11 @@ etcd::Options simulated_mvcc_options(const Scenario& scenario, World& world) {
   if (scenario.option("key_index") == 1)
     options.key_index_bytes = 2048U << (world.self.value % 3 * 2);
   if (scenario.option("key_index") == 2) options.key_index_bytes = 0;
+  if (options.engine) options.engine = with_engine_sizes(scenario, *options.engine);
+  take_size(scenario, "key_index_bytes", options.key_index_bytes);
+  take_size(scenario, "large_commit_bytes", options.slicing.large_commit_bytes);
+  take_size(scenario, "watch_shared_bytes", options.watches.shared_bytes);
+  take_size(scenario, "watch_response_bytes", options.watches.response_bytes);
   options.members = member_options(scenario);
   options.maintenance = maintenance_of(scenario);
   options.accounts = simulated_accounts(scenario, world);

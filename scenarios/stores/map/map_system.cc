@@ -108,6 +108,7 @@ System map_system() {
   map.description = "a map in memory, replicated by Raft";
   map.reasons = with_shared_reasons({.has_model = judged_by_models({"own-keys"})});
   map.repeats_choices = true;
+  map.served_by_any_node = {"register", "append-session"};
   map.memory = memory_of_map;
   map.restorable = restorable_map();
   map.workloads = {

@@ -68,6 +68,10 @@ void keep_partition_contract(Scenario& scenario) {
     if (changes_a_member(*first)) return family_of(fault.kind) != family_of(first->kind);
     return changes_a_member(fault) || fault.nodes.front() != first->nodes.front();
   });
+  // The client asks for forwarding only in place of an address that it has learned.
+  for (WorkloadSpec& one : scenario.workloads) {
+    if (one.servers_reached) one.servers_known = one.servers_reached;
+  }
   // Only the registry has files of snapshots, and it seldom writes one.
   for (Fault& fault : scenario.faults) {
     if (fault.where == Structure::kSnapshot) fault.where = Structure::kAny;

@@ -13,9 +13,9 @@
 #include "nodes/world/address.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/stores/partition/contract.h"
-#include "scenarios/stores/partition/step_reasons.h"
 #include "scenarios/stores/partition/workloads.h"
 #include "scenarios/stores/raft/replica_of.h"
+#include "scenarios/stores/raft/sizes.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -28,7 +28,8 @@ constexpr Duration kPlannerSampleEvery = milliseconds(50);
 std::unique_ptr<state_store::StateStore> make_store(World& world, const Scenario& scenario) {
   const std::int64_t kind = scenario.option("store");
   if (kind == 0) return state_store::make_memory_store(world);
-  auto engine = state_store::make_engine_store(world, kSmallPartitionEngine);
+  auto engine =
+      state_store::make_engine_store(world, with_engine_sizes(scenario, kSmallPartitionEngine));
   if (kind == 1) return engine;
   const auto cache_bytes = static_cast<std::uint64_t>(scenario.option("cache_kib")) << 10;
   return state_store::make_cached_store(world, std::move(engine), cache_bytes,
@@ -173,10 +174,7 @@ void PartitionCluster::check_departures(const partition::Node& own) {
 std::unique_ptr<replica::Replica> PartitionCluster::make(World& world,
                                                          replica::ReplicaOptions replica) {
   replica.other_client_addresses = {{replica.client_address.host, kControlPort}};
-  std::map<NodeId, replica::NodeAddresses> addresses;
-  for (const Server& server : servers())
-    addresses[server.node].for_clients = text_of(server.address);
-  replica.nodes = [addresses] { return addresses; };
+  replica.nodes = [all = addresses()] { return all; };
   replica.entry_bytes_max = std::uint64_t{1} << scenario().option("entry_bits");
   partition::Options options = simulated_partition_options(scenario(), world.self);
   options.stage_kinds[kSlowStage] = [this, &world](std::string_view) {
@@ -193,9 +191,6 @@ std::unique_ptr<replica::Replica> PartitionCluster::make(World& world,
     if (state.shape().policy() != mkv::TWO_PHASE) return;
     LogIndex& last = awaiting_votes_[GroupId(state.shape().group())];
     last = std::max(last, index);
-  };
-  options.on_plan = [this, node = world.self](const auto& registry, const auto& plan) {
-    if (!makes_sibling_ && simulation().has_own_disk(node)) judge_reasons(*this, registry, plan);
   };
   return std::make_unique<partition::Node>(world, std::move(replica), std::move(options));
 }

@@ -17,6 +17,7 @@
 #include "scenarios/stores/partition/reasons.h"
 #include "scenarios/stores/partition/workloads.h"
 #include "scenarios/stores/raft/monitor_workload.h"
+#include "scenarios/stores/raft/sizes.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -78,8 +79,13 @@ std::vector<Option> partition_options() {
        "in the simulator, records in a page of the state store, whose content is then checked; 0: "
        "no limit and no check",
        0,
-       {0, 1000}},
-      {"cache_kib", "in the simulator, the size of the write-through cache", 128, {1, 1'000'000}},
+       {0, 1000},
+       Range(1, 4)},
+      {"cache_kib",
+       "in the simulator, the size of the write-through cache",
+       128,
+       {1, 1'000'000},
+       Range(1, 16)},
       {"entry_bits",
        "in the simulator, log entries in memory may take 2 to this power bytes",
        27,
@@ -123,6 +129,8 @@ System partition_system() {
   partition.memory = partition_memory;
   partition.reasons = partition_reasons();
   partition.repeats_choices = true;
+  partition.served_by_any_node = {"partition-keys", "partition-batches", "partition-append",
+                                  "partition-bank", "partition-follower"};
   partition.duties = partition_duties();
   partition.restorable = restorable_partition();
   partition.workloads = {
@@ -168,6 +176,7 @@ System partition_system() {
   };
   partition.options = partition_options();
   partition.options.push_back(upgrade_option());
+  add_engine_sizes(partition.options);
   return partition;
 }
 

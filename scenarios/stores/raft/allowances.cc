@@ -1,13 +1,55 @@
 #include "scenarios/stores/raft/allowances.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
+#include <utility>
+
+#include "scenarios/run/check_options.h"
 
 namespace plumbline::scenarios {
 namespace {
 
+// A store may refuse at a limit that its scenario has lowered. When exactly is its own decision.
+Allowance at_limit(const std::string& limit, std::vector<Why> reasons,
+                   std::function<bool(const Scenario&)> is_lowered) {
+  return {.name = "the scenario has a low limit on " + limit,
+          .applies = std::move(is_lowered),
+          .reasons = std::move(reasons)};
+}
+
+auto sets(auto... limits) {
+  return [=](const Scenario& drawn) {
+    return ((drawn.cluster.*limits != ClusterSpec().*limits) || ...);
+  };
+}
+
+auto has_below(const char* option, std::int64_t usual) {
+  return [=](const Scenario& drawn) { return drawn.option(option) < usual; };
+}
+
 std::vector<Allowance> allowed_in_all() {
   return {
+      // A request may cross the closing of an idle connection.
+      at_limit("connections", {why::kConnectionLimit, why::kDisconnected},
+               sets(&ClusterSpec::clients_max)),
+      at_limit("calls", {why::kCallLimit}, sets(&ClusterSpec::calls_max)),
+      at_limit("waiting commands", {why::kBacklog},
+               sets(&ClusterSpec::open_proposals_max, &ClusterSpec::uncommitted_bytes,
+                    &ClusterSpec::log_segments_max)),
+      at_limit("disk space", {why::kBacklog},
+               [](const Scenario& drawn) { return drawn.disk.capacity_kib.low != 0; }),
+      {.name = "several long values exceed the limit of a message",
+       .applies =
+           [](const Scenario& drawn) {
+             return std::ranges::any_of(drawn.workloads, [](const WorkloadSpec& one) {
+               return one.value_bytes.low >= 256 << 10;
+             });
+           },
+       .reasons = {why::kLargeMessage}},
+      {.name = "a member takes one change at a time",
+       .forms = {"Cluster/Member", "/cluster/member/"},
+       .reasons = {why::kBacklog}},
       {.name = "a client has changed the members or the leader",
        .causes = {"change-members", "transfer-leadership", "MemberAdd", "MemberRemove",
                   "MemberPromote", "MoveLeader"}},
@@ -24,16 +66,18 @@ std::vector<Allowance> allowed_in_all() {
            },
        .reasons = {why::kLate}},
       {.name = "a request waits for a small budget of memory",
-       .applies =
-           [](const Scenario& drawn) {
-             return drawn.cluster.memory_kib.low != 0 && drawn.cluster.memory_kib.low < 16'384;
-           },
+       .applies = has_little_memory,
        .reasons = {why::kLate, why::kCutOff, why::kMemoryFull}},
   };
 }
 
 std::vector<Allowance> allowed_in_mvcc() {
   return {
+      at_limit("responses", {why::kLargeResponse},
+               [](const Scenario& drawn) { return drawn.option("limits") >= 2; }),
+      {.name = "a defragmentation takes longer than a request",
+       .forms = {"efragment"},
+       .reasons = {why::kLate}},
       {.name = "a client waits for a lock or an election",
        .forms = {"Lock/Lock", "/lock/lock", "Campaign", "/campaign", "/observe"},
        .reasons = {why::kLate}},
@@ -56,7 +100,13 @@ std::vector<Allowance> allowances_of(const std::string& store) {
   std::vector<Allowance> all;
   if (store == "mvcc") all = allowed_in_mvcc();
   if (store == "partition")
-    all = {{.name = "a client has changed the partitions",
+    all = {at_limit("the rate of calls", {why::kRate}, has_below("data_rate", 200'000)),
+           at_limit("queues", {why::kQueueFull, why::kBacklog}, has_below("queue", 1'000)),
+           at_limit("entries in memory", {why::kBacklog}, has_below("entry_bits", 20)),
+           {.name = "control calls have a low rate",
+            .forms = {"ControlPlane"},
+            .reasons = {why::kRate}},
+           {.name = "a client has changed the partitions",
             .causes = {"AddPartition", "RmPart", "/Split", "/Merge", "/Move", "/Drain", "/Promote",
                        "/Reset"},
             .reasons = {why::kLate, why::kNoMajority}},
@@ -64,9 +114,13 @@ std::vector<Allowance> allowances_of(const std::string& store) {
             .forms = {"AddPartition"},
             .causes = {"RmPart"},
             .reasons = {why::kStillRunning}}};
+  if (store == "ring")
+    all = {at_limit("open requests", {why::kQueueFull}, has_below("requests_log2", 12))};
   // Rights are checked for each page, and the status has left with the first.
   if (store == "controller")
-    all = {{.name = "a token changes while a long list is sent",
+    all = {at_limit("streams", {why::kCallLimit},
+                    [](const Scenario& drawn) { return drawn.option("streams_max") != 0; }),
+           {.name = "a token changes while a long list is sent",
             .forms = {"GET /v1/kv", "GET /v1/stats"},
             .causes = {"PUT /v1/tokens", "DELETE /v1/tokens"},
             .reasons = {why::kCutOff}}};

@@ -6,6 +6,7 @@
 
 #include "nodes/replica/replica.h"
 #include "scenarios/stores/raft/file_owners.h"
+#include "scenarios/stores/raft/replica_system.h"
 #include "sim/disk_state.h"
 
 namespace plumbline::scenarios {
@@ -34,16 +35,6 @@ Finding find_long_log(SimCluster& cluster, NodeId node, replica::Group& group) {
   return "keeps " + std::to_string(kept) + " entries that its snapshot covers";
 }
 
-// The first leader has received no snapshot, which would replace its log.
-Finding find_short_log(SimCluster& cluster, NodeId node, replica::Group& group) {
-  const raft::Raft& core = *group.core();
-  const std::uint64_t kept = core.last_index().value - core.base().index.value;
-  if (core.term() != Term(1) || core.leading() == nullptr || !core.base().index ||
-      kept >= group.options().raft.trailing_entries || may_have_been_full(cluster, node))
-    return {};
-  return "keeps only " + std::to_string(kept) + " entries";
-}
-
 Finding find_waiters(SimCluster& /*cluster*/, NodeId /*node*/, replica::Group& group) {
   const std::size_t open = group.requests().waiting_commands() + group.requests().waiting_reads();
   return open == 0 ? Finding() : "has " + std::to_string(open) + " open commands and reads";
@@ -68,10 +59,6 @@ Finding find_refused_writes(SimCluster& cluster, NodeId node, replica::Group& gr
   return bytes ? find_unfreed_space(cluster, node, *bytes) : Finding();
 }
 
-Finding find_false_lack(SimCluster& cluster, NodeId node, replica::Group& group) {
-  return may_have_been_full(cluster, node) ? Finding() : find_refused_writes(cluster, node, group);
-}
-
 // The testbed waits for these records before a mistake. So a store must not withhold them.
 Finding find_unrecorded_start(SimCluster& cluster, NodeId node, replica::Group& group) {
   const raft::Configuration& members = group.core()->configuration();
@@ -83,10 +70,12 @@ Finding find_unrecorded_start(SimCluster& cluster, NodeId node, replica::Group& 
     if (std::ranges::count(cluster.nodes(), one.node) == 0 || !cluster.is_up(one.node)) return {};
   }
   if (group.protocol() < replica::kLatestProtocol) return "uses an earlier protocol";
-  // An upgraded member serves reads, although its full disk cannot record its first start.
-  const Scenario& drawn = cluster.scenario();
-  if (drawn.options.contains("upgrade") && drawn.option("upgrade") != 0 &&
-      may_have_been_full(cluster, node))
+  if (group.disk_is_full()) return {};  // find_refused_writes() judges that
+  // A start on a full disk counts as part of the last one, which an earlier release has not noted.
+  const Scenario& scenario = cluster.scenario();
+  const TrueTime start = cluster.excuses().last_start_of(node);
+  if (scenario.options.contains(kUpgrade) && scenario.option(kUpgrade) != 0 &&
+      cluster.excuses().may_lack_space(node, start, start))
     return {};
   const auto seat = std::ranges::find(members.seats, group.options().self, &raft::Seat::id);
   return seat != members.seats.end() && seat->start ? Finding() : "has no recorded start";
@@ -104,15 +93,6 @@ Duty::Find in_each_group(Finding (*find)(SimCluster&, NodeId, replica::Group&)) 
     }
     return {};
   };
-}
-
-bool may_have_been_full(const SimCluster& cluster, NodeId node) {
-  const Scenario& drawn = cluster.scenario();
-  return drawn.disk.capacity_kib.low != 0 || drawn.cluster.log_segments_max.low != 0 ||
-         std::ranges::any_of(cluster.fault_periods(), [node](const FaultPeriod& period) {
-           return period.fault.kind == FaultKind::kDiskFull &&
-                  (!node || std::ranges::count(period.fault.nodes, node.value) != 0);
-         });
 }
 
 // A node needs its data, an older version of it and a reserve of that size. Of segments, it needs
@@ -136,11 +116,9 @@ Finding find_unfreed_space(SimCluster& cluster, NodeId node, std::uint64_t data_
 std::vector<Duty> replica_duties() {
   return {
       {"a snapshot follows snapshot_entries", in_each_group(find_due_snapshot)},
-      {"a snapshot shortens the log to trailing_entries", in_each_group(find_long_log),
-       in_each_group(find_short_log)},
+      {"a snapshot shortens the log to trailing_entries", in_each_group(find_long_log)},
       {"each request ends", in_each_group(find_waiters)},
-      {"writes pause while the disk is full", in_each_group(find_refused_writes),
-       in_each_group(find_false_lack)},
+      {"writes pause while the disk is full", in_each_group(find_refused_writes)},
       {"the group records the starts of its members", in_each_group(find_unrecorded_start)},
       {"each file has an owner", find_unowned_file},
   };

@@ -33,7 +33,7 @@ constexpr std::string_view kReplacedFiles[] = {"newest-#", "snapshot-#-#.snap", 
 
 bool was_interrupted(const SimCluster& cluster, NodeId node) {
   return cluster.simulation().incarnation(node).value > 1 || cluster.disk_was_tormented(node) ||
-         cluster.disk_was_damaged(node) || may_have_been_full(cluster, node);
+         cluster.disk_was_damaged(node) || cluster.scenario().disk.capacity_kib.low != 0;
 }
 
 // Exports, and what a node has quarantined. A ring then goes on in its next folder of copies.
@@ -138,6 +138,7 @@ Finding find_surplus(SimCluster& cluster, NodeId node, const std::string& form,
 Finding find_unowned_file(SimCluster& cluster, NodeId node) {
   // A transfer to or from such a node may keep an older state.
   if (std::ranges::any_of(cluster.scenario().faults, &Fault::stays)) return {};
+  if (cluster.excuses().may_keep_files(node)) return {};
   std::map<std::pair<std::string, std::string>, Paths> by_folder_and_form;
   for (const auto& [path, name] : cluster.simulation().disk(node).names()) {
     if (name.is_directory() || is_for_operator(cluster.simulation().disk(node), path)) continue;

@@ -7,6 +7,7 @@
 #include "nodes/raft/describe.h"
 #include "nodes/replica/defaults.h"
 #include "nodes/replica/replay.h"
+#include "nodes/world/address.h"
 #include "nodes/world/log.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/stores/raft/operator_workload.h"
@@ -117,6 +118,12 @@ std::unique_ptr<Node> RaftCluster::make_node(World& world) {
   return make_replica_(world, options);
 }
 
+std::map<NodeId, replica::NodeAddresses> RaftCluster::addresses() const {
+  std::map<NodeId, replica::NodeAddresses> all;
+  for (const Server& server : servers()) all[server.node].for_clients = text_of(server.address);
+  return all;
+}
+
 replica::ReplicaOptions RaftCluster::options_of(NodeId node) const {
   const Identity& identity = identities_.at(node);
   replica::ReplicaOptions options = simulated_replica_options(scenario(), node);
@@ -125,6 +132,11 @@ replica::ReplicaOptions RaftCluster::options_of(NodeId node) const {
   options.join = identity.joins;
   if (identity.replica.value > kNeverAdded) ++options.client_address.port;
   options.empty_disk_is_new = !disk_was_wiped(node);
+  // As in plumbd, a follower can then pass the requests of such clients on to the leader.
+  if (std::ranges::any_of(scenario().workloads, [](const WorkloadSpec& one) {
+        return one.servers_known || one.servers_reached;
+      }))
+    options.nodes = [all = addresses()] { return all; };
   return options;
 }
 

@@ -67,7 +67,6 @@ class RaftCluster : public SimCluster, public Group {
   std::vector<MemoryPart> memory_of(NodeId node) const override;
   bool save_memory(NodeId node) override;
   bool must_serve(const std::set<NodeId>& healthy) const override;
-  Needs needs() const override;
 
   bool may_halt(NodeId node, const std::string& reason) const override;
   bool has_recovered(const std::set<NodeId>& outside) const override;
@@ -76,6 +75,7 @@ class RaftCluster : public SimCluster, public Group {
   bool has_stopped_for_damage() const override;
 
  protected:
+  std::map<NodeId, replica::NodeAddresses> addresses() const;
   std::unique_ptr<Node> make_node(World& world) override;
   bool may_start(NodeId node) const override;
   void wind_down(NodeId node, UniqueFunction<void()> done) override;

@@ -11,7 +11,7 @@
 // The reasons for refusals that all stores share.
 namespace plumbline::scenarios {
 
-// For Facts::flags.
+// For Facts::flags. No observer sets kAtConnectionLimit, kLacksSpace and kHasBacklog any more.
 enum FactFlag : std::uint32_t {
   kAtConnectionLimit = 1 << 0,
   kHasOtherDisk = 1 << 1,
@@ -33,7 +33,7 @@ std::shared_ptr<const Reasons> with_shared_reasons(Reasons own = {});
 // Predicates for the answers of single stores.
 bool was_disk_full(const Refused& refused);
 bool was_unavailable(const Refused& refused);
-bool has_lacked_nodes(const Refused& refused);
+inline bool has_lacked_nodes(const Refused& refused) { return was_unavailable(refused); }
 
 // For Reasons::has_model. These workloads compare each declined request with their own models. In
 // the others, only why::kByModel and these reasons reach a checker or a referee.

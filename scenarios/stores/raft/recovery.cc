@@ -204,21 +204,6 @@ bool RaftCluster::has_stopped_for_damage() const {
   return 2 * reporting >= voters;
 }
 
-// A request may need any group. Other checks demand a cause for an election.
-Needs RaftCluster::needs() const {
-  Needs needs{.dispensable = nodes().size()};
-  for (const GroupId group : invariants_.groups()) {
-    const std::optional<NodeId> leading = leader_of(group);
-    if (!leading) return {};
-    const raft::Raft& core = *member_on(*leading, group)->core();
-    if (core.configuration().joint()) return {};
-    needs.each.insert(*leading);
-    needs.dispensable = std::min(needs.dispensable, (core.configuration().voters.size() - 1) / 2);
-    needs.epoch += core.term().value + core.configuration_index().value;
-  }
-  return needs;
-}
-
 bool RaftCluster::must_serve(const std::set<NodeId>& healthy) const {
   for (const GroupId group : invariants_.groups()) {
     std::vector<const raft::Raft*> cores;

@@ -11,6 +11,7 @@
 #include "scenarios/spec/timeouts.h"
 #include "scenarios/stores/raft/allowances.h"
 #include "scenarios/stores/raft/duties.h"
+#include "scenarios/stores/raft/operator_workload.h"
 #include "scenarios/stores/raft/raft_cluster.h"
 #include "scenarios/stores/raft/reasons.h"
 #include "scenarios/stores/raft/replica_observer.h"
@@ -203,6 +204,10 @@ System replica_system(std::string name, MakeReplicaOf make_replica,
   system.reasons = with_shared_reasons();
   system.duties = replica_duties();
   system.keep_contract = [](Scenario& drawn) {
+    // An operator may remove the only server of a client.
+    for (WorkloadSpec& one : drawn.workloads) {
+      if (count_operators(drawn) > 0) one.servers_known = one.servers_reached = std::nullopt;
+    }
     keep_majority(drawn);
     order_waiting_faults(drawn);
     leave_time_for_snapshots(drawn);

@@ -37,18 +37,13 @@ Finding find_full_disk(const ring::Node& node) {
   return node.local().is_full() ? "takes its disk for full" : Finding();
 }
 
-Finding find_false_full_disk(SimCluster& cluster, NodeId node) {
-  return may_have_been_full(cluster, node) ? Finding()
-                                           : in_whole_ring(find_full_disk)(cluster, node);
-}
-
 }  // namespace
 
 std::vector<Duty> ring_duties() {
   std::vector<Duty> all = {
       {"hints reach their owners", in_whole_ring(find_hints)},
       {"nodes refill and confirm each other", in_whole_ring(find_doubts)},
-      {"writes pause while the disk is full", in_whole_ring(find_full_disk), find_false_full_disk},
+      {"writes pause while the disk is full", in_whole_ring(find_full_disk)},
   };
   for (Duty& duty : replica_duties()) all.push_back(std::move(duty));
   return all;

@@ -195,15 +195,6 @@ bool RingCluster::is_in_service(NodeId node) {
   return node.value <= scenario().option("discovery") || SimCluster::is_in_service(node);
 }
 
-// Only for fixed members, whose keys never move.
-Needs RingCluster::needs() const {
-  const Scenario& drawn = scenario();
-  const std::int64_t copies = std::min(drawn.option("copies"), drawn.cluster.nodes.low);
-  const std::int64_t quorum = std::max(drawn.option("read_quorum"), drawn.option("write_quorum"));
-  if (drawn.option("discovery") != 0 || copies < quorum) return {};
-  return {.dispensable = static_cast<std::size_t>(copies - quorum)};
-}
-
 bool RingCluster::may_start(NodeId node) const {
   if (operator_ != nullptr) return operator_->is_in_service(node);
   return node.value <= scenario().cluster.nodes.low;

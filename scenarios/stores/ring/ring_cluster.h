@@ -30,7 +30,6 @@ class RingCluster : public SimCluster {
   std::string status_of(NodeId node) const override;
   bool may_halt(NodeId node, const std::string& reason) const override;
   bool is_in_service(NodeId node) override;
-  Needs needs() const override;
   bool has_recovered(const std::set<NodeId>& outside) const override;
   std::vector<Stall> stalls(const std::set<NodeId>& outside) const override;
 

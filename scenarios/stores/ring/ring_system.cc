@@ -14,6 +14,7 @@
 #include "nodes/world/log.h"
 #include "scenarios/stores/raft/allowances.h"
 #include "scenarios/stores/raft/monitor_workload.h"
+#include "scenarios/stores/raft/sizes.h"
 #include "scenarios/stores/ring/backup_workload.h"
 #include "scenarios/stores/ring/duties.h"
 #include "scenarios/stores/ring/node_status.h"
@@ -105,8 +106,16 @@ std::vector<Option> options_of_ring() {
        {0, 2}},
       {"api_key", "1: the nodes of the ring demand an API key", 0},
       {"timeout_ms", "in the simulator, how long a request waits for a quorum", 3'000, {1, 60'000}},
-      {"page_bytes", "in the simulator, the size of a page of copies", 600, {1, 1 << 20}},
-      {"hint_bytes", "in the simulator, the limit of a node's hints", 16 << 10, {0, 1 << 26}},
+      {"page_bytes",
+       "in the simulator, the size of a page of copies",
+       600,
+       {1, 1 << 20},
+       Range(1, 512)},
+      {"hint_bytes",
+       "in the simulator, the limit of a node's hints",
+       16 << 10,
+       {0, 1 << 26},
+       Range(0, 2048)},
       {"requests_log2", "in the simulator, a node allows 2^N open requests", 12, {0, 12}},
       {"waiting_bytes_log2", "in the simulator, 2^N bytes may wait for a disk", 26, {0, 26}},
       {"memory_node", "in the simulator, 1: the last initial node has memory storage", 0},
@@ -189,7 +198,7 @@ std::unique_ptr<Node> make_ring_node(NodeContext context, RingAudit* audit) {
   ring::Parts parts{
       has_memory_storage(world.self, context.scenario)
           ? ring::make_memory_storage()
-          : ring::make_disk_storage(world, kSmallEngine),
+          : ring::make_disk_storage(world, with_engine_sizes(context.scenario, kSmallEngine)),
       by_http ? ring::make_http_carrier(world, key)
               : std::make_unique<ring::MessageCarrier>(world.transport),
       ring::make_http_controller(world, {.listen = context.address(),
@@ -235,6 +244,7 @@ System ring_system() {
       ring_backup_workload(),
       monitor_workload()};
   ring.options = options_of_ring();
+  add_engine_sizes(ring.options);
   ring.allowances = allowances_of(ring.name);
   ring.reasons = ring_reasons();
   ring.repeats_choices = true;

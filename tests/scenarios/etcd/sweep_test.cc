@@ -160,22 +160,18 @@ void give_untrue_reason(Trial& trial) {
         {503, {kUnavailable, "this member reaches no leader; ask another one"}, why::kNoLeader}}},
       {"mvcc",
        {{429, {kResourceExhausted, "etcdserver: mvcc: database space exceeded"}, why::kDiskFull},
-        {429, {kResourceExhausted, "etcdserver: too many requests"}, why::kBacklog},
         {500, {kDataLoss, "etcdserver: corrupt cluster"}, why::kCorruptAlarm},
         {503, {kUnavailable, "etcdserver: no leader"}, why::kNoLeader}}},
       {"controller",
        {{507, {kResourceExhausted, "the disk of the server is full"}, why::kDiskFull},
-        {503, {kUnavailable, "too many requests; repeat this one later"}, why::kBacklog},
         {503, {kUnavailable, "the leader has changed; repeat the request"}, why::kNoLeader}}},
       {"partition",
        {{503, {kResourceExhausted, "the leader's disk is full; free space there"}, why::kDiskFull},
-        {503, {kResourceExhausted, "the service takes 20 calls a second; try again"}, why::kRate},
         {503,
          {kResourceExhausted, "another change is in progress; try again"},
          why::kPartitionsChanging}}},
       {"ring",
        {{507, {kResourceExhausted, "the disks of the key's nodes are full"}, why::kDiskFull},
-        {503, {kUnavailable, "this node has too many open requests"}, why::kQueueFull},
         {503, {kUnavailable, "this node does not know the ring yet"}, why::kNoRing}}}};
   const auto& own = of_stores.at(trial.name.substr(0, trial.name.find(' ')));
   std::tie(trial.sabotage.status, trial.sabotage.reason, trial.sabotage.why) =

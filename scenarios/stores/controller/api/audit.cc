@@ -119,7 +119,7 @@ void Audit::commit(const raft::Entry& logged) {
     withdraw(*command);
   if (command->kind != Command::Kind::kTick) return;
   if (command->tick.history_age != options_.history_age ||
-      (command->tick.history_bytes != options_.history_bytes && !may_lack_space())) {
+      (command->tick.history_bytes != options_.history_bytes && !may_lack_space(entry.committed))) {
     recorder_.object(kMembers, "the leader shortens the history by other limits than its options");
   }
 }
@@ -159,9 +159,10 @@ Duration Audit::drift_over(Duration time) const {
   return (time / 1'000'000 + nanoseconds(1)) * ppm + milliseconds(1);
 }
 
-bool Audit::may_lack_space() const {
-  return scenario_.disk.capacity_kib.low != 0 || scenario_.cluster.log_segments_max.low != 0 ||
-         std::ranges::count(scenario_.faults, FaultKind::kDiskFull, &Fault::kind) > 0;
+// A full store may drop its history, and shows an expired key until it can log the delete.
+bool Audit::may_lack_space(TrueTime since) const {
+  Umpire* const umpire = recorder_.umpire();
+  return umpire != nullptr && umpire->excuses(Excuse::kNoSpace, NodeId(), since);
 }
 
 bool Audit::has_disk_faults() const {
@@ -178,7 +179,7 @@ Index Audit::committed_at(TrueTime time) const {
 }
 
 Duration Audit::expired_at(TrueTime time) const {
-  if (may_lack_space()) return {};
+  if (may_lack_space(time)) return {};
   const Index index = committed_at(time);
   const Entry& last = entries_[index];
   const bool runs_on =

@@ -104,7 +104,7 @@ class Audit {
   void check_clock(const namespaces::Command& command, Entry& entry);
   void check_summary(NodeId node, Index applied, const namespaces::Summary& summary);
   Duration drift_over(Duration time) const;
-  bool may_lack_space() const;
+  bool may_lack_space(TrueTime since) const;
 
   sim::Simulation& simulation_;
   const Scenario& scenario_;

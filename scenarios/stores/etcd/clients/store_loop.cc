@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "scenarios/stores/raft/sizes.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -24,9 +25,17 @@ StoreLoop::StoreLoop(ClientContext context)
   for (std::int64_t number = 1; number <= context.slot.spec.keys.low; ++number) {
     keys_.push_back(key_name(static_cast<std::uint64_t>(number)));
   }
-  store_.expect_large_commands(context.scenario.option("slices") != 0);
+  store_.expect_large_commands(context.scenario.option("slices") != 0 ||
+                               has_size(context.scenario, "slice_records") ||
+                               has_size(context.scenario, "large_commit_bytes"));
   // A restarted client asks another server first.
   store_.client().move_to(context.slot.id + context.world.incarnation.value);
+}
+
+bool StoreLoop::may_read_locally() const {
+  return std::ranges::none_of(context_.scenario.faults, [](const Fault& fault) {
+    return fault.kind == FaultKind::kOtherDisk || fault.kind == FaultKind::kSiblingDisk;
+  });
 }
 
 void StoreLoop::operate(Yield& yield, std::uint64_t /*n*/) {

@@ -40,6 +40,9 @@ class StoreLoop : public ChoosingLoop {
   KvRequest range(checker::mvcc::Interval keys) const { return {.keys = keys}; }
   KvRequest range(std::uint64_t number) const { return {.keys = {key(number), {}}}; }
 
+  // A node that was started on the disk of another store answers a serializable read from that.
+  bool may_read_locally() const;
+
   // The greatest revision that this client has seen, and one up to `back` before it.
   std::int64_t newest() const { return newest_; }
   std::int64_t past(std::uint64_t back) const {

@@ -3,6 +3,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "network/etcd/election.pb.h"
 #include "network/etcd/lock.pb.h"
@@ -24,7 +26,16 @@ class ElectionClient final : public RefereedLoop {
  private:
   static constexpr std::int64_t kLongTtl = 3600;
 
+  struct Abandoned {
+    Server member;
+    TrueTime since;
+    referee::Index entry;  // the last one at that time
+    LeaderKey key = {};
+  };
+
   void act(Yield& yield) override {
+    if (!context_.faults_over && draw("election.gives_up", 10) == 0)
+      in_background([this](Yield& own) { give_up_waiting(own); });
     const Bytes name = Bytes(referee::kQueueKeys) + pick({"a", "a", "ab"});
     if (find_lease(lease_) == nullptr) {
       if (lease_ != 0 && one_in(3)) ask(yield, entry(name, lease_, one_in(2)));
@@ -58,6 +69,59 @@ class ElectionClient final : public RefereedLoop {
     dead_.try_all([this](const LeaderKey& key, const Server& at) { use_dead(key, at); });
     while (!hand_over(yield)) sleep(yield, milliseconds(50));
     wait_for_background(yield);
+    for (const Abandoned& one : abandoned_) expect_withdrawn(yield, one);
+  }
+
+  // A waiter cancels its call, disconnects or reaches its deadline, and keeps its lease. Its second
+  // call changes the value, which shows that the member knows the key.
+  void give_up_waiting(Yield& yield) {
+    Abandoned left{
+        .member = server(), .since = context_.recorder.now(), .entry = referee_.ledger().last};
+    const Bytes name = new_name();
+    const std::int64_t lease = unique_number();
+    if (!lead_new_queue(yield, name, unique_number(), lease)) return;
+    const Instant until = one_in(3) ? after_ms(1'000) : Instant::never();
+    std::vector<std::unique_ptr<StoreStream>> calls;
+    const auto has_all_values = [&] {
+      const referee::Ledger& ledger = referee_.ledger();
+      const auto* const kv = ledger.key_at(referee::key_in_queue(name, lease), ledger.last);
+      return kv != nullptr && kv->version() == std::ssize(calls);
+    };
+    while (calls.size() < 2) {
+      calls.push_back(open(yield, left.member, entry(name, lease, false), until));
+      if (!wait_until(yield, milliseconds(400), has_all_values)) return;
+    }
+    left.key = *find_key(name, lease);
+    abandoned_.push_back(left);
+    sleep(yield, up_to(seconds(2)));
+    if (one_in(2)) return;
+    for (auto& call : calls) {
+      if (until == Instant::never()) call->cancel();
+      idle_connections_.push_back(std::move(call));
+    }
+  }
+
+  // A member that has restarted owes nothing, nor one that may not write for the caller any more.
+  void expect_withdrawn(Yield& yield, const Abandoned& left) {
+    const auto is_gone = [&] {
+      return find_key(left.key.name(), left.key.lease()).value_or(LeaderKey()).rev() !=
+             left.key.rev();
+    };
+    for (referee::Index index = left.entry; index <= referee_.ledger().last; ++index) {
+      if (referee_.ledger().accounts_at(index).key != referee_.accounts().key) return;
+    }
+    if (is_gone() || referee_.member(left.member.node).started_at >= left.since ||
+        !is_ok(ask_at(yield, left.member, grant(unique_number(), 2), referee_.root_token())))
+      return;
+    expect(wait_until(yield, seconds(5), is_gone), "lock-queue",
+           left.member.address.host + " keeps " + left.key.key() + ", whose waiter has given up");
+  }
+
+  // Grants both leases. The first one leads.
+  bool lead_new_queue(Yield& yield, const Bytes& name, std::int64_t first, std::int64_t second) {
+    return std::ranges::all_of(
+        std::array{grant(first, kLongTtl), grant(second, kLongTtl), entry(name, first, false)},
+        [&](const Request& step) { return is_ok(ask(yield, step, referee_.root_token())); });
   }
 
   void enter(const Bytes& name) {
@@ -100,10 +164,7 @@ class ElectionClient final : public RefereedLoop {
     const Bytes name = new_name();
     const std::int64_t first = unique_number();
     const std::int64_t second = unique_number();
-    for (const Request& step :
-         {grant(first, kLongTtl), grant(second, kLongTtl), entry(name, first, false)}) {
-      if (!is_ok(ask(yield, step, referee_.root_token()))) return;
-    }
+    if (!lead_new_queue(yield, name, first, second)) return;
     const auto candidate = open(yield, server(), entry(name, second, one_in(2)));
     const auto observer = open(yield, server(), about_name("Observe", name));
     while (find_lease(first) != nullptr) {
@@ -195,6 +256,8 @@ class ElectionClient final : public RefereedLoop {
 
   std::int64_t lease_ = 0;
   DeadHandles<LeaderKey> dead_;
+  std::vector<Abandoned> abandoned_;
+  std::vector<std::unique_ptr<StoreStream>> idle_connections_;
 };
 
 }  // namespace

@@ -52,15 +52,16 @@ class LockClient final : public StoreLoop {
       sleep(yield, milliseconds(100));
       return false;
     }
+    const bool cleans_up = !gives_up();
     bool has_written = false;
     if (const std::optional<v3lockpb::LockResponse> held = acquire(yield, name, lease)) {
       store_.keep_alive(yield, lease);
       read_owner(yield, name, held->header().revision());
       sleep(yield, work);
       has_written = write_resource(yield, name, held->fencing_token());
-      release(yield, name, held->key());
+      if (cleans_up) release(yield, name, held->key());
     }
-    store_.revoke(yield, lease);
+    if (cleans_up) store_.revoke(yield, lease);
     return has_written;
   }
 

@@ -80,7 +80,7 @@ class MvccClient : public StoreLoop {
   void read_here(Yield& yield) {
     store_.client().move_to(draw("mvcc.server", context_.servers.size()));
     KvRequest request = range(all_keys());
-    request.serializable = true;
+    request.serializable = may_read_locally();
     request.count_only = draw("mvcc.count", 4) == 0;
     ask(yield, request);
   }

@@ -122,7 +122,7 @@ class RequestsClient : public JudgingLoop {
     request.descend = one_in(5);
     request.keys_only = one_in(4);
     request.count_only = one_in(6);
-    request.serializable = one_in(3);
+    request.serializable = one_in(3) && may_read_locally();
     if (!one_in(3)) return request;
     const checker::mvcc::KeyValue& known = seen_[any_key()];
     if (one_in(3)) request.min_mod = known.mod_revision;

@@ -24,6 +24,8 @@ constexpr const char* kPeerMethod = "/mkv.Peer/Call";
 constexpr const char* kReceiverField = "plumbline-node";
 constexpr Duration kRoutePause = milliseconds(5);
 constexpr int kRoutePausesMax = 10;
+constexpr std::uint64_t kSilentCallsForDetour = 2;
+constexpr Duration kDetourLasts = seconds(10);
 
 bool has_no_effect(const mkv::Call& call) {
   switch (call.kind()) {
@@ -110,6 +112,37 @@ bool Router::is_hopeless(const mkv::Call& call, const mkv::Reply& reply) const {
   });
 }
 
+// Each further call without an answer chooses the next member.
+NodeId Router::detour_to(NodeId node) {
+  std::erase_if(silences_, [this](const auto& one) {
+    return one.second.forgotten_at <= context_.world.clock.now();
+  });
+  const auto silence = silences_.find(node);
+  if (silence == silences_.end() || silence->second.calls < kSilentCallsForDetour) return {};
+  std::vector<NodeId> ways = directory_.nodes_of(kRegistryGroup);
+  std::erase(ways, context_.world.self);
+  const NodeId via = ways.empty() ? node : ways[silence->second.calls % ways.size()];
+  return via == node ? NodeId() : via;
+}
+
+// Two leaders can keep their majorities while the link between them is cut for good. Then only a
+// third node can carry their transactions.
+mkv::Reply Router::ask_leader(Yield& yield, NodeId node, const mkv::Call& call, Instant deadline) {
+  if (call.via() != 0 || node == context_.world.self) return ask(yield, node, call, deadline);
+  const NodeId via = detour_to(node);
+  mkv::Call passed;
+  if (via) (passed = call).set_via(via.value);
+  mkv::Reply reply = ask(yield, via ? via : node, via ? passed : call, deadline);
+  const bool is_lost = reply.fate() == mkv::Reply::ELSEWHERE || reply.fate() == mkv::Reply::UNKNOWN;
+  if (is_lost && (via || context_.world.clock.now() >= deadline)) {
+    Silence& silence = silences_[node];
+    silence = {silence.calls + 1, context_.after(kDetourLasts)};
+  } else if (!via) {
+    silences_.erase(node);
+  }
+  return reply;
+}
+
 mkv::Reply Router::send(Yield& yield, const mkv::Call& call, Instant deadline) {
   if (call.node() != 0) return ask(yield, NodeId(call.node()), call, deadline);
   if (call.via() != 0 && call.via() != context_.world.self.value)
@@ -122,7 +155,7 @@ mkv::Reply Router::send(Yield& yield, const mkv::Call& call, Instant deadline) {
     // Not at each attempt, because this node's replica may be cut off from its group.
     if (!node && attempt % 2 == 1) node = directory_.leader_of(group);
     if (!node) node = next_node(group);
-    mkv::Reply reply = ask(yield, node, call, deadline);
+    mkv::Reply reply = ask_leader(yield, node, call, deadline);
     leaders_.erase(group);
     if (reply.fate() == mkv::Reply::DONE && !directory_.leader_of(group)) leaders_[group] = node;
     if (reply.has_shape()) directory_.learn(reply.shape());

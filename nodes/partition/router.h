@@ -33,6 +33,14 @@ class Router {
   bool has_token(const http2::Metadata& metadata) const;
 
  private:
+  // Of a node that has let calls run out.
+  struct Silence {
+    std::uint64_t calls = 0;
+    Instant forgotten_at;
+  };
+
+  NodeId detour_to(NodeId node);
+  mkv::Reply ask_leader(Yield& yield, NodeId node, const mkv::Call& call, Instant deadline);
   mkv::Reply ask_other(Yield& yield, NodeId node, const mkv::Call& call, Instant deadline);
   GroupId group_of(const mkv::Call& call) const;
   NodeId next_node(GroupId group);
@@ -47,6 +55,7 @@ class Router {
   Execute execute_;
   Connections connections_;
   std::map<GroupId, NodeId> leaders_;  // of groups without a replica here
+  std::map<NodeId, Silence> silences_;
   std::uint64_t turn_ = 0;
 };
 

@@ -5,6 +5,7 @@
 
 #include "nodes/base/quote_json.h"
 #include "scenarios/spec/timeouts.h"
+#include "sim/disk_state.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -15,6 +16,7 @@ const trace::Probe kMemoryCompared{"run.memory_compared", trace::Probe::Need::kO
 
 constexpr Duration kAskToSaveEvery = milliseconds(100);
 constexpr Duration kSavedWithin = milliseconds(500);
+constexpr Duration kRemovedWithin = seconds(2);
 constexpr Duration kLoadedWithin = seconds(2);
 constexpr Duration kStartedWithin = milliseconds(100);
 // A node may still be connecting a part that it has just loaded.
@@ -61,8 +63,20 @@ void ReloadCheck::save(TrueTime until) {
   std::erase_if(pending_, [this](const auto& one) { return !cluster_.is_up(one.first); });
   bool all_saved = true;
   for (const auto& [node, parts] : pending_) all_saved = cluster_.save_memory(node) && all_saved;
-  if (all_saved || cluster_.now() >= until) return restart();
+  if (all_saved || cluster_.now() >= until)
+    return wait_for_removals(cluster_.now() + kRemovedWithin, 0);
   cluster_.at(cluster_.now() + kAskToSaveEvery, [this, until] { save(until); });
+}
+
+// What the nodes have saved replaces other files, which RestCheck would take for a leak.
+void ReloadCheck::wait_for_removals(TrueTime until, std::uint64_t changes_before) {
+  std::erase_if(pending_, [this](const auto& one) { return !cluster_.is_up(one.first); });
+  std::uint64_t changes = 0;
+  for (const auto& [node, parts] : pending_)
+    changes += cluster_.simulation().disk(node).last_change();
+  if (!cluster_.scenario().strict || changes == changes_before || cluster_.now() >= until)
+    return restart();
+  cluster_.at(cluster_.now() + kAskToSaveEvery, [=, this] { wait_for_removals(until, changes); });
 }
 
 void ReloadCheck::restart() {

@@ -31,6 +31,7 @@ class ReloadCheck {
   };
 
   void save(TrueTime until);
+  void wait_for_removals(TrueTime until, std::uint64_t changes_before);
   void restart();
   void compare(TrueTime restarted);
   void give_up();

@@ -136,9 +136,15 @@ void RestCheck::begin(const std::set<NodeId>& outside) {
 
 void RestCheck::read_all_books() {
   std::erase_if(books_, [this](const auto& one) { return !cluster_.is_up(one.first); });
-  for (auto& [node, books] : books_)
-    books = {cluster_.simulation().incarnation(node), read_books(cluster_, node),
+  for (auto& [node, books] : books_) {
+    sim::Holdings held = read_books(cluster_, node);
+    // What a node has taken since its rest is no leak, but periodic work that is under way.
+    if (is_done_) {
+      for (auto& [name, count] : held) count = std::min(count, books.held[name]);
+    }
+    books = {cluster_.simulation().incarnation(node), std::move(held),
              last_segment_of(cluster_, node)};
+  }
 }
 
 bool RestCheck::note_slowed_steps() {

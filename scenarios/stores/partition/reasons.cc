@@ -47,10 +47,15 @@ std::shared_ptr<const Reasons> partition_reasons() {
   Reasons own;
   own.observers = {observe_registry};
   own.all = {
-      {why::kPartitionsChanging, [](const Refused& one) { return one.had(kHasJob); }},
-      // Such an entry may place a replica on the member that is to leave.
+      // Among faults, the registry of the server may lack a change that has long ended.
+      {why::kPartitionsChanging,
+       [](const Refused& one) { return one.had(kHasJob) || was_unavailable(one); }},
+      // Such an entry may place a replica on the member that is to leave. Among faults, it may
+      // also wait before the log.
       {why::kMembersChanging,
-       [](const Refused& one) { return one.had(kHasOpenEntry, one.request.server); }},
+       [](const Refused& one) {
+         return one.had(kHasOpenEntry, one.request.server) || was_unavailable(one);
+       }},
       {why::kNoPartition,
        [](const Refused& one) { return one.had(kHasNoPartition, one.request.server); }},
       {why::kOldProtocol, [](const Refused& one) { return one.had(kHasFirstProtocol); }},

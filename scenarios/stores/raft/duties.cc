@@ -75,7 +75,7 @@ Finding find_unrecorded_start(SimCluster& cluster, NodeId node, replica::Group& 
   const Scenario& scenario = cluster.scenario();
   const TrueTime start = cluster.excuses().last_start_of(node);
   if (scenario.options.contains(kUpgrade) && scenario.option(kUpgrade) != 0 &&
-      cluster.excuses().may_lack_space(node, start, start))
+      cluster.excuses().may_lack_space(node, start, cluster.now()))
     return {};
   const auto seat = std::ranges::find(members.seats, group.options().self, &raft::Seat::id);
   return seat != members.seats.end() && seat->start ? Finding() : "has no recorded start";

@@ -166,10 +166,9 @@ void give_untrue_reason(Trial& trial) {
        {{507, {kResourceExhausted, "the disk of the server is full"}, why::kDiskFull},
         {503, {kUnavailable, "the leader has changed; repeat the request"}, why::kNoLeader}}},
       {"partition",
-       {{503, {kResourceExhausted, "the leader's disk is full; free space there"}, why::kDiskFull},
-        {503,
-         {kResourceExhausted, "another change is in progress; try again"},
-         why::kPartitionsChanging}}},
+       {{503,
+         {kResourceExhausted, "the leader's disk is full; free space there"},
+         why::kDiskFull}}},
       {"ring",
        {{507, {kResourceExhausted, "the disks of the key's nodes are full"}, why::kDiskFull},
         {503, {kUnavailable, "this node does not know the ring yet"}, why::kNoRing}}}};

@@ -17,6 +17,7 @@ using marks::Answer;
 
 constexpr const char* kAmongFaults = "a request is not served while faults or losses go on";
 constexpr int kStepsOfRequest = 20;
+constexpr int kSyncsOfSnapshot = 20;
 constexpr Duration kLookAtServiceEvery = milliseconds(100);
 
 // The model may refuse the other functions: a comparison fails, or a lock is taken.
@@ -40,8 +41,11 @@ bool has_hardly_waited(const sim::Request& failed, const SimCluster& cluster) {
       std::ranges::count_if(cluster.simulation().ledger().requests(), [&](const sim::Request& one) {
         return one.began <= failed.began && one.ended > failed.began;
       });
-  const Duration step = microseconds(scenario.network.latency_us.high + scenario.disk.sync_us.high +
-                                     scenario.cluster.apply_pause_us.low);
+  const std::int64_t interval = scenario.cluster.snapshot_entries.low;
+  const std::int64_t syncs = 1 + (interval == 0 ? 0 : kSyncsOfSnapshot / interval);
+  const Duration step =
+      microseconds(scenario.network.latency_us.high + syncs * scenario.disk.sync_us.high +
+                   scenario.cluster.apply_pause_us.low);
   return failed.ended - failed.began < milliseconds(100) + step * (kStepsOfRequest + burst);
 }
 

@@ -63,6 +63,8 @@ void ReloadCheck::save(TrueTime until) {
   std::erase_if(pending_, [this](const auto& one) { return !cluster_.is_up(one.first); });
   bool all_saved = true;
   for (const auto& [node, parts] : pending_) all_saved = cluster_.save_memory(node) && all_saved;
+  const bool is_first_time = until == cluster_.now() + kSavedWithin;
+  if (all_saved && is_first_time) return restart();
   if (all_saved || cluster_.now() >= until)
     return wait_for_removals(cluster_.now() + kRemovedWithin, 0);
   cluster_.at(cluster_.now() + kAskToSaveEvery, [this, until] { save(until); });

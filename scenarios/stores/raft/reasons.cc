@@ -45,6 +45,8 @@ void observe_replica(const SimCluster& cluster, NodeId node, Facts& facts) {
   if (group.identity()) facts.flags |= kHasIdentity;
   if (raft::is_voter(core.configuration(), core.self())) facts.flags |= kIsVoter;
   if ((facts.flags & kIsVoter) != 0 || !raft::was_removed(core)) facts.leader = group.leader_node();
+  const replica::SnapshotInbox* const inbox = group.snapshots().inbox();
+  if (inbox != nullptr && inbox->index() > group.applied()) facts.flags |= kGetsSnapshot;
   if (core.leading() != nullptr) observe_leader(group, facts);
 }
 
@@ -154,6 +156,14 @@ void report_unforeseen_refusal(const Server& server, const std::string& answer) 
 std::shared_ptr<const Reasons> with_shared_reasons(Reasons own) {
   own.observers.insert(own.observers.begin(), {observe_machine, observe_replica});
   for (Reason& one : shared_reasons()) own.all.push_back(std::move(one));
+  // A member reads from its own state, so it waits for a snapshot of any size. Liveness demands
+  // that it catches up.
+  if (own.has_model) {
+    own.has_model = [of_store = own.has_model](const Refused& one) {
+      return of_store(one) || (one.request.reasons.contains(why::kLate) &&
+                               one.had(kGetsSnapshot, one.request.server));
+    };
+  }
   return std::make_shared<const Reasons>(std::move(own));
 }
 

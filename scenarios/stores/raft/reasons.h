@@ -24,6 +24,7 @@ enum FactFlag : std::uint32_t {
   kHasLaggard = 1 << 8,
   kIsStopping = 1 << 9,
   kHasBadDisk = 1 << 10,
+  kGetsSnapshot = 1 << 11,
   kFirstFlagOfStore = 1 << 16,
 };
 

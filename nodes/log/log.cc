@@ -403,7 +403,9 @@ SegmentHeader Log::next_header(const Bytes& opening, std::uint64_t room, bool re
   const std::uint64_t behind = restarts ? room : std::max(room, opening_bytes);
   const std::uint64_t needed = header.data_at() + opening_bytes + behind;
   // Some room for what little comes until there is a reserve again.
-  const std::uint64_t bytes = is_short ? needed + usual / 4 : std::max(usual, needed);
+  std::uint64_t bytes = is_short ? needed + usual / 4 : std::max(usual, needed);
+  // The spare file has only the usual size.
+  if (needed <= usual) bytes = std::min(bytes, usual);
   header.segment_bytes = round_up(bytes, kSectorBytes);
   return header;
 }

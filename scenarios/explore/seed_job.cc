@@ -5,6 +5,7 @@
 #include "reports/text.h"
 #include "reports/trace_reader.h"
 #include "scenarios/explore/alternating_faults.h"
+#include "scenarios/explore/episodes.h"
 #include "scenarios/explore/rerun.h"
 #include "scenarios/explore/swarm.h"
 #include "scenarios/explore/swarm_variety.h"
@@ -14,7 +15,6 @@
 
 #ifdef PLUMBLINE_PLANTS
 #include "plumbline_plants.h"
-#include "scenarios/explore/episodes.h"
 #endif
 
 namespace plumbline::scenarios {

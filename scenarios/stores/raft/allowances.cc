@@ -37,7 +37,8 @@ std::vector<Allowance> allowed_in_all() {
       at_limit("waiting commands", {why::kBacklog},
                sets(&ClusterSpec::open_proposals_max, &ClusterSpec::uncommitted_bytes,
                     &ClusterSpec::log_segments_max)),
-      at_limit("disk space", {why::kBacklog},
+      // A full leader hands over, which leaves the outcome of some writes unknown.
+      at_limit("disk space", {why::kBacklog, why::kUnknownOutcome},
                [](const Scenario& drawn) { return drawn.disk.capacity_kib.low != 0; }),
       {.name = "several long values exceed the limit of a message",
        .applies =

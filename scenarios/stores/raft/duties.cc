@@ -78,7 +78,8 @@ Finding find_unrecorded_start(SimCluster& cluster, NodeId node, replica::Group& 
       cluster.excuses().may_lack_space(node, start, cluster.now()))
     return {};
   const auto seat = std::ranges::find(members.seats, group.options().self, &raft::Seat::id);
-  return seat != members.seats.end() && seat->start ? Finding() : "has no recorded start";
+  // A node without a seat has been removed.
+  return seat == members.seats.end() || seat->start ? Finding() : "has no recorded start";
 }
 
 }  // namespace

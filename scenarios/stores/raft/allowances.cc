@@ -37,8 +37,8 @@ std::vector<Allowance> allowed_in_all() {
       at_limit("waiting commands", {why::kBacklog},
                sets(&ClusterSpec::open_proposals_max, &ClusterSpec::uncommitted_bytes,
                     &ClusterSpec::log_segments_max)),
-      // A full leader hands over, which leaves the outcome of some writes unknown.
-      at_limit("disk space", {why::kBacklog, why::kUnknownOutcome},
+      // A full leader hands over. "No leader" must still have been true.
+      at_limit("disk space", {why::kBacklog, why::kUnknownOutcome, why::kNoLeader},
                [](const Scenario& drawn) { return drawn.disk.capacity_kib.low != 0; }),
       {.name = "several long values exceed the limit of a message",
        .applies =

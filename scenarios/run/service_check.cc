@@ -1,9 +1,10 @@
 #include "scenarios/run/service_check.h"
-#include "scenarios/workload/reach.h"
 
 #include <algorithm>
 #include <string>
 #include <utility>
+
+#include "scenarios/workload/reach.h"
 
 namespace plumbline::scenarios {
 namespace {

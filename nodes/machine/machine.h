@@ -31,6 +31,8 @@ class Snapshot {
   virtual Result<Bytes> read(Yield& yield, std::uint64_t offset, std::size_t most) = 0;
   // For a backup whose copies differ in their bytes: a SHA-256 of their content. Otherwise empty.
   virtual Bytes content_hash() const { return {}; }
+  // About the disk space that the state takes when a machine has loaded it.
+  virtual std::uint64_t loaded_bytes() const { return bytes(); }
 };
 
 // A snapshot that a machine makes of itself while it goes on applying commands.
@@ -84,6 +86,16 @@ class Machine {
   // apply commands, so its files must not change. Errors: those of `from`, unchanged; kInvalid when
   // this machine does not understand the bytes.
   virtual Status load(Yield& yield, LogIndex index, Snapshot& from) = 0;
+  // True for a machine with files whose load() reads from the beginning to the end, and which has
+  // the next two functions. It loads a leader's snapshot while that arrives, so the snapshot needs
+  // its space only once. Otherwise the snapshot is first stored in a file.
+  virtual bool unpacks() const { return false; }
+  // After load(): lets the loaded state survive a crash, beside the former one. The log then begins
+  // after `index`, and there is no other copy of that state on this node.
+  virtual Status keep_loaded(Yield& /*yield*/, LogIndex /*index*/) { return {}; }
+  // Before open(): the log begins after `index`. If a state was kept for that entry, a crash came
+  // before it had replaced the former one, and open() must find it. Errors: as of open().
+  virtual Status resume_loaded(Yield& /*yield*/, LogIndex /*index*/) { return {}; }
   // This machine has the group's state from now on: at a start, and when it replaces another one.
   virtual void begin() {}
   // After begin() of a loaded machine, and before the former one ends: makes the loaded files

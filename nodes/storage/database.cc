@@ -26,8 +26,6 @@ namespace plumbline::storage {
 namespace {
 
 constexpr int kFilterBitsPerGroup = 10;
-// Each compaction rewrites the whole next level. But each table that waits for it slows reads.
-constexpr int kTablesPerCompaction = 6;
 
 // RocksDB returns what concerns its caller.
 class NoLog final : public rocksdb::Logger {
@@ -118,7 +116,8 @@ rocksdb::Options options_of(const EngineOptions& given, const Database& database
   options.skip_checking_sst_file_sizes_on_db_open = true;
   options.table_cache_numshardbits = 0;
   options.target_file_size_base = given.table_bytes;
-  options.max_bytes_for_level_base = 4 * given.table_bytes;
+  options.num_levels = kLastLevel + 1;
+  options.max_bytes_for_level_base = given.rewritten_bytes_max() / 2;
   // Otherwise the first ingested tables would each take a level, and stay there.
   options.level_compaction_dynamic_level_bytes = true;
   options.compression = rocksdb::kLZ4Compression;
@@ -186,16 +185,20 @@ Result<std::shared_ptr<Database>> open_on(World& world, std::string path,
   const auto watched = std::make_shared<WatchedFiles>(files);
   database->env =
       make_env(world, kOpenNeedsOptionsFile ? keep_options_in_memory(watched) : watched);
-  const rocksdb::Options all = options_of(options, *database);
+  rocksdb::Options all = options_of(options, *database);
   database->cache = all.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>()->block_cache;
   database->options = options;
   database->tables = std::make_shared<TableWriter>(*database, all);
+  database->compactor = std::make_shared<Compactor>(*database);
+  database->compactor->prepare(all);
+  database->recovery->set_compactor(*database->compactor);
   rocksdb::DB** const opened = database->recovery->place_of_rocks();
   const rocksdb::Status done = rocksdb::DB::Open(all, database->path, opened);
   database->rocks.reset(*opened);
   if (done.ok()) {
     // A crash may have left this file, which nothing would remove before the next ingestion.
     files->DeleteFile(database->path + kNextTable, {}, nullptr).PermitUncheckedError();
+    database->compactor->begin();
     return database;
   }
   Error error = status_of(done, database->path).error();
@@ -215,6 +218,7 @@ Database::Database(World& its_world, std::string its_path)
 Database::~Database() {
   world.workers.run(Yield::never(), [this] {
     if (tables) tables->close();
+    if (compactor) compactor->close();
     rocks.reset();
   });
   if (clean_up) world.workers.post(nullptr, std::move(clean_up));
@@ -237,25 +241,10 @@ Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
 }
 
 Result<std::optional<Bytes>> rewrite_next_table(const Database& database, const Bytes& from) {
-  rocksdb::DB& rocks = *database.rocks;
-  rocksdb::Status done = from.empty() ? database.tables->flush() : rocksdb::Status::OK();
-  std::vector<rocksdb::LiveFileMetaData> tables;
-  rocks.GetLiveFilesMetaData(&tables);
-  std::optional<Bytes> last;
-  for (const rocksdb::LiveFileMetaData& table : tables) {
-    if (table.largestkey >= from && (!last || table.largestkey < *last)) last = table.largestkey;
-  }
-  if (done.ok() && last) {
-    rocksdb::CompactRangeOptions options;
-    options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-    options.allow_write_stall = true;  // otherwise it waits for a pause of the writers
-    const rocksdb::Slice begin(from);
-    const rocksdb::Slice end(*last);
-    done = rocks.CompactRange(options, &begin, &end);
-    last->push_back('\0');
-  }
+  std::optional<Bytes> next = from;
+  const rocksdb::Status done = database.compactor->rewrite(next);
   if (!done.ok()) return status_of(done, database.path).error();
-  return last;
+  return next;
 }
 
 }  // namespace plumbline::storage

@@ -11,6 +11,7 @@
 
 #include "nodes/fiber/fiber.h"
 #include "nodes/fiber/sync.h"
+#include "nodes/storage/compactor.h"
 #include "nodes/storage/engine.h"
 #include "nodes/storage/layers.h"
 #include "nodes/storage/recovery.h"
@@ -46,6 +47,7 @@ struct Database {
   EngineOptions options;
   Layers layers;
   std::shared_ptr<TableWriter> tables;
+  std::shared_ptr<Compactor> compactor;
   // If it was opened on a full disk: the manifest that stands for its first one (opening_files.h).
   std::string old_manifest;
   // Runs on a worker after RocksDB was closed.

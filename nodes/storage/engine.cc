@@ -1,7 +1,6 @@
 #include "nodes/storage/engine.h"
 
 #include <algorithm>
-#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,6 +22,9 @@ namespace plumbline::storage {
 constexpr std::uint32_t kLargeWritesMin = 8;
 // All attempts of an ordinary commit may write this many times as much as a single one.
 constexpr std::uint64_t kAttemptsAtLimit = 8;
+// The smallest step of a compaction rewrites about one table. That must still fit after deletes
+// have taken three quarters of the reserve (nodes/log/space.h).
+constexpr std::uint64_t kReservedTables = 4;
 
 // Calls RocksDB on a worker, or at once if `yield` may not suspend. If RocksDB has met a full disk
 // and there is still no space, `call` does not run.
@@ -227,6 +229,10 @@ Status Engine::take_over(Yield& yield) {
   return {};
 }
 
+Status Engine::keep_loaded(Yield& yield, LogIndex index) {
+  return name_loaded(yield, parts_->database()->world.disk, parts_->database()->path, index);
+}
+
 std::optional<Bytes> Engine::get(BytesView key) const {
   return parts_->with_own_writes([&] { return parts_->reads->value_of(key); });
 }
@@ -269,16 +275,10 @@ std::uint64_t Engine::bytes() const {
 }
 
 std::uint64_t Engine::compaction_bytes() const {
-  const std::uint64_t all = bytes();
-  const std::uint64_t usual = parts_->options.rewritten_bytes_max();
-  if (all <= usual) return all;
-  std::map<std::string, std::string> new_tables{{"data_size", "0"}};
-  parts_->database()->run([&] {
-    return parts_->rocks().GetMapProperty(
-        rocksdb::DB::Properties::kAggregatedTablePropertiesAtLevel + "0", &new_tables);
-  });
-  // One compaction merges all new tables with the first level, which is half of the usual amount.
-  return std::clamp<std::uint64_t>(std::stoull(new_tables.at("data_size")) + usual / 2, usual, all);
+  const std::uint64_t usual = kReservedTables * parts_->options.table_bytes;
+  // A table exceeds its usual size by its last record, and a new one by its last commit.
+  return std::min(bytes(),
+                  std::max(usual, 2 * parts_->database()->compactor->largest_table_bytes()));
 }
 
 std::vector<Engine::Table> Engine::tables() const {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "nodes/base/bytes.h"
+#include "nodes/base/ids.h"
 #include "nodes/base/result.h"
 #include "nodes/base/unique_function.h"
 #include "nodes/machine/machine.h"
@@ -85,7 +86,7 @@ struct EngineOptions {
   // Zero: all writes stay in memory until their commit.
   std::uint64_t large_commit_bytes = 0;
 
-  // A timely compaction writes about this much at most before it removes the old tables.
+  // A compaction usually writes this much at most before it removes the old tables.
   std::uint64_t rewritten_bytes_max() const { return 8 * table_bytes; }
 };
 
@@ -122,6 +123,8 @@ class Engine final : public Reader {
   // Makes a loaded state the one that open() finds, durably. An engine that is open on the state
   // before can then only be read. A loaded engine that ends without this call leaves nothing.
   Status take_over(Yield& yield);
+  // Lets a loaded state survive a crash before take_over(), for resume_take_over() of states.h.
+  Status keep_loaded(Yield& yield, LogIndex index);
   ~Engine() override;
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
@@ -141,8 +144,8 @@ class Engine final : public Reader {
   std::unique_ptr<Snapshot> snapshot_with_writes() const;
   // The size of its tables and of what waits to be written to them.
   std::uint64_t bytes() const;
-  // About the free space that its next compaction needs. That exceeds rewritten_bytes_max() of the
-  // options if new tables have piled up, as they do while compactions lack space.
+  // With this much free space, compactions can always go on. They take smaller steps when space is
+  // short (compactor.h), so it does not grow with the data beyond a few tables.
   std::uint64_t compaction_bytes() const;
   struct Table {
     Bytes first;
@@ -178,8 +181,8 @@ class Engine final : public Reader {
   // are uncommitted writes.
   Result<std::shared_ptr<machine::Capture>> checkpoint(Yield& yield,
                                                        UniqueFunction<void()> is_fixed);
-  // Writes about one table again without what is erased or replaced, beginning with the key `from`.
-  // Returns where to continue, or nothing after the last table.
+  // Writes some tables again without what is erased or replaced. An empty `from` begins a pass over
+  // all of them. Returns where to continue, or nothing after the last table.
   Result<std::optional<Bytes>> rewrite_tables(Yield& yield, const Bytes& from);
   struct Usage {
     std::uint64_t bytes = 0;

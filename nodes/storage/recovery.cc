@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/storage/compactor.h"
 #include "nodes/storage/rocksdb_version.h"
 
 namespace plumbline::storage {
@@ -37,6 +38,10 @@ rocksdb::Status Recovery::resume_and_call(UniqueFunction<rocksdb::Status()>& cal
 rocksdb::Status Recovery::without_waiting(UniqueFunction<rocksdb::Status()> call) {
   if (new_tables() >= kNewTablesMax - kTablesToCome) return rocksdb::Status::Busy();
   return unless_resuming(std::move(call));
+}
+
+rocksdb::Status Recovery::unless_stopped(UniqueFunction<rocksdb::Status()> call) {
+  return is_stopped_ ? still_stopped() : unless_resuming(std::move(call));
 }
 
 int Recovery::new_tables() const {
@@ -121,6 +126,12 @@ rocksdb::Status Recovery::wait_for_compactions() {
   const std::uint64_t failed_before = failed_compactions_;
   while (new_tables() >= kNewTablesMax - kTablesToCome) {
     if (is_stopped_) return still_stopped();
+    if (compactor_ != nullptr) {
+      rocksdb::Status done = compactor_->adapt();
+      if (done.ok() && compactor_->is_tight()) done = compactor_->catch_up();
+      if (!done.ok()) return done;
+      if (compactor_->is_tight()) continue;
+    }
     if (failed_compactions_ != failed_before)
       return rocksdb::Status::NoSpace("a compaction has failed");
     // RocksDB forgets a compaction that gave way to a manual one, if that one fails. Only the next
@@ -133,7 +144,6 @@ rocksdb::Status Recovery::wait_for_compactions() {
   return {};
 }
 
-// Waits for the running jobs and for all requested flushes. No further compaction begins meanwhile.
 rocksdb::Status Recovery::wait_for_jobs() {
   const rocksdb::Status paused = rocks_->PauseBackgroundWork();
   return paused.ok() ? rocks_->ContinueBackgroundWork() : paused;

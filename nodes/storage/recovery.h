@@ -10,6 +10,8 @@
 
 namespace plumbline::storage {
 
+class Compactor;
+
 // Brings RocksDB through a lack of space. After a flush has failed, RocksDB stops: it refuses
 // writes until Resume() has flushed them. Version 7.8 has two bugs here.
 //
@@ -28,6 +30,8 @@ class Recovery final : public rocksdb::EventListener {
 
   // For DB::Open(), which sets it before the first job.
   rocksdb::DB** place_of_rocks() { return &rocks_; }
+  // On a tight disk, it does the compactions that a call waits for. It outlives all calls.
+  void set_compactor(Compactor& compactor) { compactor_ = &compactor; }
 
   // Runs a call that may request a flush, after RocksDB was resumed if necessary. Blocks the
   // thread. Errors: NoSpace, without `call`, while RocksDB stays stopped, or if `call` might wait
@@ -35,6 +39,11 @@ class Recovery final : public rocksdb::EventListener {
   rocksdb::Status with_space(UniqueFunction<rocksdb::Status()> call);
   // The same without resuming or waiting. Errors: Busy or NoSpace, without `call`.
   rocksdb::Status without_waiting(UniqueFunction<rocksdb::Status()> call);
+  // The same for a call that adds no table.
+  rocksdb::Status unless_stopped(UniqueFunction<rocksdb::Status()> call);
+  // Waits for the running jobs and for all requested flushes. No further compaction of RocksDB
+  // begins meanwhile.
+  rocksdb::Status wait_for_jobs();
   bool may_ingest() const { return !has_ever_stopped_; }
   // The tables that no compaction has read yet.
   int new_tables() const;
@@ -54,9 +63,9 @@ class Recovery final : public rocksdb::EventListener {
   rocksdb::Status unless_resuming(UniqueFunction<rocksdb::Status()> call);
   rocksdb::Status resume();
   rocksdb::Status wait_for_compactions();
-  rocksdb::Status wait_for_jobs();
 
   rocksdb::DB* rocks_ = nullptr;
+  Compactor* compactor_ = nullptr;
   std::atomic<bool> is_stopped_ = false;
   std::atomic<bool> has_ever_stopped_ = false;
   std::atomic<bool> has_failed_manifest_ = false;

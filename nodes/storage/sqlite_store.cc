@@ -127,6 +127,10 @@ Status SqliteStore::take_over() {
   return {};
 }
 
+Status SqliteStore::keep_loaded(Yield& yield, LogIndex index) {
+  return name_loaded(yield, world_.disk, state_path(root_, state_), index);
+}
+
 SqliteStore::~SqliteStore() {
   readers_ = {};
   database_.reset();

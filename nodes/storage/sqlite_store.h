@@ -35,6 +35,8 @@ class SqliteStore : public std::enable_shared_from_this<SqliteStore> {
   // Makes a loaded database the one that open() finds, durably. Otherwise nothing is left of it
   // when this is destroyed.
   Status take_over();
+  // Lets a loaded database survive a crash before that, for resume_take_over() of states.h.
+  Status keep_loaded(Yield& yield, LogIndex index);
   ~SqliteStore();
   SqliteStore(const SqliteStore&) = delete;
   SqliteStore& operator=(const SqliteStore&) = delete;

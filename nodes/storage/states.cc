@@ -67,6 +67,21 @@ Result<std::unique_ptr<File>> write_new_file(Yield& yield, Disk& disk, const std
   return file;
 }
 
+Bytes mark_for(LogIndex index) { return kLoaded + (" " + std::to_string(index.value) + "\n"); }
+
+Result<bool> is_loaded_for(Yield& yield, Disk& disk, const std::string& path, LogIndex index) {
+  const auto names = disk.list(yield, path);
+  if (!names) return names.error();
+  if (!has(*names, kCurrent) || !has(*names, kLoaded)) return false;
+  const auto file = disk.open(yield, path + "/" + kLoaded, OpenMode::kRead);
+  if (!file) return file.error();
+  const Bytes wanted = mark_for(index);
+  Bytes found(wanted.size(), '\0');
+  const auto count = (*file)->read(yield, 0, found);
+  if (!count) return count.error();
+  return found == wanted;
+}
+
 }  // namespace
 
 Result<std::uint64_t> file_bytes(Yield& yield, Disk& disk, const std::string& path) {
@@ -186,6 +201,37 @@ Status mark_loaded(Yield& yield, Disk& disk, const std::string& path) {
   // Some programs do not copy empty files.
   const auto made = write_new_file(yield, disk, path + "/" + kLoaded, kLoaded);
   return made ? disk.sync_directory(yield, path) : Status(made.error());
+}
+
+Status name_loaded(Yield& yield, Disk& disk, const std::string& path, LogIndex index) {
+  const auto file = disk.open(yield, path + "/" + kLoaded, OpenMode::kWrite);
+  if (!file) return file.error();
+  const Status written = (*file)->write(yield, 0, mark_for(index));
+  return written ? (*file)->sync(yield) : written;
+}
+
+Status resume_take_over(Yield& yield, Disk& disk, std::string_view root, LogIndex index) {
+  const auto names = disk.list(yield, root);
+  if (!names) return names.error().code == Errc::kNotFound ? Status() : names.error();
+  std::uint64_t loaded = 0;
+  std::uint64_t last = 0;
+  for (const std::string& name : *names) {
+    const auto number = number_of_state(name);
+    if (!number) continue;
+    last = std::max(last, *number);
+    const Result<bool> fits = is_loaded_for(yield, disk, state_path(root, *number), index);
+    if (!fits) return fits.error();
+    if (*fits) loaded = std::max(loaded, *number);
+  }
+  if (loaded == 0) return {};
+  // The fallback of a large commit of the former state would hide it.
+  if (loaded != last) {
+    Status moved = disk.rename(yield, state_path(root, loaded), state_path(root, last + 1));
+    if (moved) moved = disk.sync_directory(yield, root);
+    if (!moved) return moved;
+    loaded = last + 1;
+  }
+  return unmark_loaded(yield, disk, state_path(root, loaded));
 }
 
 Status unmark_loaded(Yield& yield, Disk& disk, const std::string& path) {

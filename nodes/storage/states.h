@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "nodes/base/ids.h"
 #include "nodes/world/disk.h"
 
 namespace plumbline::storage {
@@ -38,6 +39,10 @@ bool is_obsolete(Disk& disk, std::string_view root, std::uint64_t state);
 Result<std::uint64_t> add_state(Yield& yield, Disk& disk, std::string_view root);
 // Durably marks a state as loaded. Before its CURRENT is written.
 Status mark_loaded(Yield& yield, Disk& disk, const std::string& path);
+// Durably adds to that mark the entry of the log up to which the complete state reaches.
+Status name_loaded(Yield& yield, Disk& disk, const std::string& path, LogIndex index);
+// Before a start: lets the state take over that is named for this entry, if there is one.
+Status resume_take_over(Yield& yield, Disk& disk, std::string_view root, LogIndex index);
 // Durably removes that mark, if it is there.
 Status unmark_loaded(Yield& yield, Disk& disk, const std::string& path);
 // Removes a folder with its files, if it is there.

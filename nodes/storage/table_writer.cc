@@ -101,6 +101,7 @@ rocksdb::Status TableWriter::store(const Layers::Piece& piece, bool may_wait) {
   const bool is_small = piece.bytes < database_->options.flush_bytes / kSmallPiecesPerLayer;
   rocksdb::Status done = broken_;
   const bool uses_buffer = may_wait && (is_small || !database_->recovery->may_ingest());
+  if (done.ok()) done = database_->compactor->adapt();
   if (done.ok()) done = uses_buffer ? write_and_flush(piece) : ingest(piece);
   has_failed_ = !done.ok();
   if (done.IsNoSpace()) return done;
@@ -108,6 +109,7 @@ rocksdb::Status TableWriter::store(const Layers::Piece& piece, bool may_wait) {
   has_stored_ = true;
   broken_ = done;
   if (done.ok()) database_->layers.note_stored(piece);
+  if (done.ok()) database_->compactor->begin();
   return done;
 }
 

@@ -30,6 +30,11 @@ Status offer_spare(Yield& yield, Disk& disk, const std::string& directory) {
   return unless_lacking(disk.rename(yield, directory + kKeptSpare, directory + kOfferedSpare));
 }
 
+Status remove_spare(Yield& yield, Disk& disk, const std::string& directory) {
+  const Status removed = unless_lacking(disk.remove(yield, directory + kKeptSpare));
+  return removed ? unless_lacking(disk.remove(yield, directory + kOfferedSpare)) : removed;
+}
+
 Status take_spare(Yield& yield, Disk& disk, const std::string& directory, const std::string& path,
                   std::uint64_t bytes) {
   const auto file = disk.open(yield, directory + kOfferedSpare, OpenMode::kWrite);

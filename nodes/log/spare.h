@@ -15,6 +15,8 @@ namespace plumbline::log {
 Status keep_spare(Yield& yield, Disk& disk, const std::string& directory, std::uint64_t bytes);
 // From now on, a segment that finds no other space uses the spare file, if there is one.
 Status offer_spare(Yield& yield, Disk& disk, const std::string& directory);
+// For a log that is not opened again. Errors: as of keep_spare().
+Status remove_spare(Yield& yield, Disk& disk, const std::string& directory);
 // Renames an offered file to `path`. Errors: kNoSpace if there is none of at least this size.
 Status take_spare(Yield& yield, Disk& disk, const std::string& directory, const std::string& path,
                   std::uint64_t bytes);

@@ -132,13 +132,17 @@ Status empty_folder(Yield& yield, Disk& disk, const std::string& path) {
   return sync_tree(yield, disk, path, Contents::kRemove);
 }
 
+Status remove_tree(Yield& yield, Disk& disk, const std::string& name) {
+  Status done = sync_tree(yield, disk, name, Contents::kRemove);
+  if (done) done = disk.remove(yield, name);
+  return done ? disk.sync_directory(yield, "") : unless_absent(done.error());
+}
+
 Status remove_set_aside(Yield& yield, Disk& disk) {
   if (const auto names = disk.list(yield, kAsideDirectory); !names) {
     return unless_absent(names.error());
   }
-  Status done = sync_tree(yield, disk, kAsideDirectory, Contents::kRemove);
-  if (done) done = disk.remove(yield, kAsideDirectory);
-  return done ? disk.sync_directory(yield, "") : done;
+  return remove_tree(yield, disk, kAsideDirectory);
 }
 
 }  // namespace plumbline

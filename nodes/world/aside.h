@@ -29,6 +29,9 @@ Result<bool> take_back(Yield& yield, Disk& disk);
 // Durably removes all that is in a folder. Does nothing for a file.
 Status empty_folder(Yield& yield, Disk& disk, const std::string& path);
 
+// Durably removes a file or a folder in the node's own folder, if it is there.
+Status remove_tree(Yield& yield, Disk& disk, const std::string& name);
+
 // Durably removes all that was set aside, if there is anything.
 Status remove_set_aside(Yield& yield, Disk& disk);
 

@@ -10,4 +10,16 @@ Status check_space(Yield& yield, Disk& disk, const std::string& /*folder*/, std:
   return check_space(yield, disk, bytes);
 }
 
+std::uint64_t bytes_of_tree(Yield& yield, Disk& disk, const std::string& path) {
+  if (const auto names = disk.list(yield, path)) {
+    const std::string inside = path + "/";
+    std::uint64_t bytes = 0;
+    for (const std::string& name : *names) bytes += bytes_of_tree(yield, disk, inside + name);
+    return bytes;
+  }
+  const auto file = disk.open(yield, path, OpenMode::kRead);
+  const Result<std::uint64_t> size = file ? (*file)->size(yield) : file.error();
+  return size ? *size : 0;
+}
+
 }  // namespace plumbline

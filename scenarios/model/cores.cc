@@ -34,7 +34,7 @@ Core raft_core() {
 
 const std::vector<Core>& cores() {
   static const std::vector<Core> all = {raft_core(), two_phase_core(), partition_core(),
-                                        ring_core(), witness_core()};
+                                        ring_core(), witness_core(), space_core()};
   return all;
 }
 

@@ -59,5 +59,6 @@ Core with_values(Core core, std::vector<Bound> bounds,
 Core two_phase_core();
 Core partition_core();
 Core witness_core();
+Core space_core();
 
 }  // namespace plumbline::model

@@ -1,0 +1,92 @@
+// Single rules. The model `space` checks them together (tests/scenarios_model).
+
+#include "nodes/log/space.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <optional>
+
+namespace plumbline::log {
+namespace {
+
+// With segments of 10 bytes, the mark is 100.
+class SpaceOfNode : public testing::Test {
+ protected:
+  SpaceOfNode() { measure(150); }
+
+  Space::Facts facts(std::uint64_t free) const {
+    return {.now = now_, .free = free, .state_bytes = 80};
+  }
+  Space::Update measure(std::uint64_t free) {
+    const Space::Update update = space_.measure(facts(free));
+    if (update.take != 0) space_.note_taken();
+    return update;
+  }
+
+  Instant now_;
+  Space space_{10};
+};
+
+TEST_F(SpaceOfNode, FailureReleasesTheReserveUntilTheMarkIsFreeAgain) {
+  EXPECT_EQ(space_.held(), 100U);
+  space_.note_failure(now_);
+  EXPECT_TRUE(measure(50).releases);
+  EXPECT_FALSE(space_.is_due(now_, 0, false));
+  EXPECT_FALSE(measure(24).offers_segment);
+  EXPECT_EQ(space_.state(), Space::State::kExhausted);
+  EXPECT_TRUE(measure(99).offers_segment);
+  EXPECT_EQ(space_.state(), Space::State::kFull);
+  EXPECT_EQ(measure(100).take, 100U);
+  EXPECT_FALSE(space_.is_full());
+}
+
+TEST_F(SpaceOfNode, FailureWhileTheReserveIsTakenReleasesItAgain) {
+  space_.note_log_failure(now_);
+  EXPECT_EQ(space_.measure(facts(100)).take, 100U);
+  space_.note_failure(now_);
+  space_.note_taken();
+  EXPECT_TRUE(measure(0).releases);
+}
+
+TEST_F(SpaceOfNode, SnapshotBorrowsTheReserveUntilItHasArrived) {
+  const std::optional<Space::ClaimId> claim = space_.admit(facts(50), 140);
+  ASSERT_TRUE(claim);
+  EXPECT_TRUE(measure(50).releases);
+  EXPECT_EQ(measure(150).take, 0U);
+  EXPECT_FALSE(space_.admit(facts(150), 1)) << "the first one needs that space";
+  space_.end(claim.value());
+  now_ = now_ + Space::kFailureCountsFor;
+  EXPECT_EQ(measure(150).take, 100U);
+}
+
+TEST_F(SpaceOfNode, SmallSnapshotLeavesTheNodeWritable) {
+  EXPECT_TRUE(space_.admit(facts(50), 40));
+  EXPECT_FALSE(space_.is_full());
+}
+
+TEST_F(SpaceOfNode, NodeIsStuckWhileALeaderRepeatsASnapshotThatDoesNotFit) {
+  EXPECT_FALSE(space_.admit(facts(50), 141));
+  EXPECT_EQ(space_.wanted_bytes(now_), 151U);
+  const Space::ClaimId stuck = space_.stuck_on(now_);
+  EXPECT_NE(stuck, 0U);
+  for (int i = 0; i < 10; ++i) {
+    now_ = now_ + seconds(1);
+    EXPECT_EQ(measure(150).take, 0U);
+    EXPECT_FALSE(space_.admit(facts(150), 141));
+  }
+  EXPECT_EQ(space_.stuck_on(now_), stuck);
+  now_ = now_ + Space::kFailureCountsFor;
+  EXPECT_EQ(space_.stuck_on(now_), 0U);
+  EXPECT_EQ(measure(150).take, 100U);
+}
+
+TEST_F(SpaceOfNode, WorkThatOnlyWaitsForALongSnapshotIsNotStuck) {
+  const Space::ClaimId waiting = space_.wait();
+  space_.note_log_failure(now_);
+  EXPECT_EQ(space_.stuck_on(now_), waiting);
+  EXPECT_EQ(space_.stuck_on(now_ + Space::kFailureCountsFor), 0U);
+}
+
+}  // namespace
+}  // namespace plumbline::log

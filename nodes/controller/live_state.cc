@@ -17,7 +17,10 @@ void LiveState::begin(const namespaces::Summary& summary) {
 void LiveState::follow(const namespaces::Changes& changes) {
   advance(changes.summary);
   for (const namespaces::Commit& commit : changes.commits) {
-    for (const namespaces::Write& write : commit.writes) writes.count(commit.space, write.key);
+    for (const namespaces::Write& write : commit.writes) {
+      writes.count(commit.space, write.key);
+      if (!write.value) last_delete_ = commit.revision;
+    }
   }
   for (namespaces::Follower* const follower : followers_) follower->follow(changes);
 }

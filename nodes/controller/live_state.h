@@ -18,6 +18,8 @@ class LiveState final : public namespaces::Follower {
   void add(namespaces::Follower& follower) { followers_.push_back(&follower); }
 
   const namespaces::Summary& summary() const { return summary_; }
+  // Of the last commit that has deleted a key since this member has started.
+  Revision last_delete() const { return last_delete_; }
   // Suspends until the summary has reached a revision that a reader has seen in the tables.
   void wait_for(Yield& yield, Revision revision);
 
@@ -28,6 +30,7 @@ class LiveState final : public namespaces::Follower {
   void advance(const namespaces::Summary& summary);
 
   namespaces::Summary summary_;
+  Revision last_delete_;
   std::vector<namespaces::Follower*> followers_;
   std::shared_ptr<fiber::Event> advanced_;  // set once; null while no reader waits
 };

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "nodes/base/parse_number.h"
 #include "nodes/controller/namespaces/command.h"
@@ -32,7 +33,7 @@ Timekeeper::Timekeeper(World& world, replica::Group& group, forward::Executor& e
   world.tasks.spawn("controller.tick", [this](Yield& yield) {
     for (;;) {
       world_.tasks.sleep_until(yield, world_.clock.now() + kLookEvery);
-      wants_space_ = wants_space_ && group_.reach_of_full_members().has_value();
+      note_deletes();
       if (drops_history() && live_.summary().oldest_change)
         dropped_at_ = std::max(dropped_at_, tick_if_due(yield, Duration()).index);
       while (executor_.leads() && has_work()) {
@@ -67,11 +68,20 @@ bool Timekeeper::has_work() {
          published->second != executor_.own_addresses().for_clients;
 }
 
+void Timekeeper::note_deletes() {
+  const bool is_short = group_.lacks_space();
+  const bool is_new = std::exchange(seen_delete_, live_.last_delete()) != live_.last_delete();
+  if (is_new && (is_short || was_short_)) deleted_until_ = seen_delete_;
+  was_short_ = is_short;
+}
+
+// Only if no quorum has space, because one member's disk must not cost the others their history.
 // One step at a time, so that it ends as soon as the disks have space. A member that has used up
 // its reserve stores no further tick, and would not gain from one.
 bool Timekeeper::drops_history() const {
   const std::optional<LogIndex> reach = group_.reach_of_full_members();
-  return wants_space_ && reach && *reach >= dropped_at_;
+  return live_.summary().forgotten < deleted_until_ && group_.quorum_lacks_space() && reach &&
+         *reach >= dropped_at_;
 }
 
 std::uint64_t Timekeeper::history_bytes() const {
@@ -95,10 +105,6 @@ replica::Reply Timekeeper::tick_if_due(Yield& yield, Duration deadline) {
 
 std::optional<Blob> Timekeeper::prepare(BytesView command) {
   const Duration time = now();
-  if (!wants_space_ && group_.reach_of_full_members()) {
-    const auto decoded = namespaces::decode_command(command);
-    wants_space_ = decoded && namespaces::only_deletes(*decoded);
-  }
   if (!command.starts_with(kIfDue)) return Blob(namespaces::with_clock(command, time));
   const auto deadline = parse_number<std::int64_t>(command.substr(1));
   // Only the leader's clock decides what is due. If nothing is, the question costs no log entry.

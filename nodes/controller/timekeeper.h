@@ -25,6 +25,7 @@ class Timekeeper {
   replica::Reply tick_if_due(Yield& yield, Duration deadline);
 
  private:
+  void note_deletes();
   // REQUIRES for these: this member leads.
   Duration now();
   bool has_work();
@@ -38,8 +39,11 @@ class Timekeeper {
   const LiveState& live_;
   const Options& options_;
   lease::LogClock clock_;
-  // A client has deleted keys while a member's disk is full. Their values are now in the history.
-  bool wants_space_ = false;
+  // Keys were deleted up to this revision while space was short. Their values are in the history.
+  // Each member notes this, because a full leader hands over.
+  Revision deleted_until_;
+  Revision seen_delete_;
+  bool was_short_ = false;
   // The last tick that has dropped history for that reason.
   LogIndex dropped_at_;
 };

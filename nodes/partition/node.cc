@@ -165,6 +165,7 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
     return flushed;
   }
   std::uint64_t flush_bytes() const override { return parts().storage().flush_bytes(); }
+  std::uint64_t bytes() const override { return parts().storage().bytes(); }
   std::unique_ptr<machine::Machine> make_machine(GroupId group) override {
     return partition::make_machine(all->context.parts, group);
   }
@@ -193,6 +194,7 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
   }
 
   void started() override {
+    parts().drop_unused_snapshots();
     Tasks& tasks = world_.tasks;
     tasks.spawn("keeper", [this](Yield& yield) { all->keeper.run(yield); });
     tasks.spawn("driver", [this](Yield& yield) { all->driver.run(yield); });

@@ -47,6 +47,8 @@ mkv::Reply Sizes::report(const mkv::Call& call) {
   reply.set_zone(options.zone);
   if (!context_.node.is_full())
     reply.set_free_bytes(options.free_bytes ? options.free_bytes() : UINT64_MAX);
+  reply.set_room(
+      context_.node.hosted()->room_for_snapshot(context_.world.disk.free_bytes(Yield::never())));
 
   split_bytes_ = call.split_bytes();
   std::erase_if(sizes_, [&](const auto& one) { return !context_.parts->has_group(one.first); });

@@ -88,9 +88,9 @@ Status Group::apply_batch(Yield& yield) {
 
 Status Group::end_batch(Yield& yield, LogIndex last) {
   Status ended = machine_->end_batch(yield, last);
-  while (!ended && ended.error().code == Errc::kNoSpace) {
+  for (log::SpaceClaim waiting; !ended && ended.error().code == Errc::kNoSpace;) {
     snapshots_.note_machine_lacks_space();
-    log_.want_space();
+    log_.wait_for_space(waiting);
     world_.tasks.sleep_until(yield, world_.clock.now() + kEndAgainEvery);
     ended = machine_->end_batch(yield, last);
   }

@@ -5,6 +5,7 @@
 
 #include "nodes/replica/origin_file.h"
 #include "nodes/replica/stamp_codec.h"
+#include "nodes/world/aside.h"
 #include "nodes/world/memory_budget.h"
 
 namespace plumbline::replica {
@@ -39,12 +40,12 @@ witness::Witness::Local Attendance::local() const {
 
 void Attendance::send(NodeId to, MessageLabel label, Bytes payload) {
   if (!takes_part()) return;
-  if (witness_) payload = put_stamp(witness_->stamp_for(to, local()), payload);
+  if (witness_) payload = put_stamp(stamp_for(to), payload);
   world_.transport.send(to, label, std::move(payload));
 }
 
 void Attendance::send_stamp(NodeId to, bool asks) {
-  witness::Stamp stamp = witness_->stamp_for(to, local());
+  witness::Stamp stamp = stamp_for(to);
   stamp.asks = asks;
   world_.transport.send(to, {"stamp", ++stamps_sent_, 0}, put_stamp(stamp, {}));
 }
@@ -86,7 +87,7 @@ bool Attendance::admit(NodeId from, BytesView& payload) {
   }
   if (verdict != Verdict::kDeliver) {
     carry_out(verdict, from);
-  } else if (!payload.empty()) {
+  } else if (!(stamp && gives_up_by(from, *stamp)) && !payload.empty()) {
     if (has_called_roll_) return true;
     waiting_bytes_ += payload.size();
     if (waiting_bytes_ <= kWaitingBytesMax) waiting_.emplace_back(from, payload);
@@ -217,6 +218,10 @@ std::set<NodeId> Attendance::returning_nodes() const {
 
 void Attendance::ask_for_seat(Yield& yield) {
   has_data_aside_ = options().origin && read_origin_file(yield, world_.disk).had_data();
+  if (has_data_aside_) {
+    const auto names = world_.disk.list(yield, kAsideDirectory);
+    has_data_aside_ = !names || !names->empty();
+  }
   Instant advise_at =
       world_.clock.now() + kAdviseAfter + options().raft.election_timeout * kAdviseAfterElections;
   while (has_forgotten()) {

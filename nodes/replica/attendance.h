@@ -9,6 +9,7 @@
 
 #include "nodes/fiber/sync.h"
 #include "nodes/raft/witness/founding.h"
+#include "nodes/raft/witness/giving_up.h"
 #include "nodes/raft/witness/witness.h"
 #include "nodes/replica/group.h"
 #include "nodes/replica/node_log.h"
@@ -60,6 +61,10 @@ class Attendance : public Transport {
   void keep_replicas(std::function<bool(ReplicaId)> is_needed) {
     is_needed_ = std::move(is_needed);
   }
+  // A leader lets a node give up its state only if one of this size would fit there.
+  void set_state_bytes(std::function<std::uint64_t()> bytes) { state_bytes_ = std::move(bytes); }
+  // Called again and again while the disk is full.
+  void disk_stays_full();
   bool takes_part() const { return !witness_ || witness_->takes_part(); }
   bool has_forgotten() const { return past_.stage != witness::Past::Stage::kMember; }
   // After each step of the first group.
@@ -78,7 +83,13 @@ class Attendance : public Transport {
   void ask_for_seat(Yield& yield);
   void notice(const std::string& text) const;
 
+  // attendance_space.cc
+  witness::Stamp stamp_for(NodeId to);
+  witness::Stuck stuck() const;
+  bool gives_up_by(NodeId from, const witness::Stamp& stamp);
+
   // attendance_start.cc
+  Result<std::vector<std::string>> names_of_replica(Yield& yield) const;
   bool is_active() const;
   void prepare_founding();
   Status set_data_aside(Yield& yield);
@@ -101,6 +112,13 @@ class Attendance : public Transport {
   std::size_t waiting_bytes_ = 0;
   std::uint64_t stamps_sent_ = 0;  // without a message
   std::set<NodeId> told_outdated_;
+
+  static constexpr Duration kGiveUpAfter = seconds(10);
+  witness::GivingUp giving_up_{kGiveUpAfter};
+  std::function<std::uint64_t()> state_bytes_;
+  std::uint64_t room_ = 0;  // Stuck::room, by the last measurement
+  Instant measure_room_at_;
+  std::uint32_t measured_for_ = 0;  // Stuck::number
 };
 
 }  // namespace plumbline::replica

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "nodes/base/marks.h"
+#include "nodes/log/segment.h"
+#include "nodes/log/spare.h"
 #include "nodes/replica/alone.h"
 #include "nodes/replica/attendance.h"
 #include "nodes/replica/member_file.h"
@@ -71,15 +73,30 @@ bool Attendance::open(Yield& yield, Group& first) {
   return done || halt("cannot set its data aside: " + done.error().message());
 }
 
+Result<std::vector<std::string>> Attendance::names_of_replica(Yield& yield) const {
+  auto names = world_.disk.list(yield, "");
+  if (names) {
+    std::erase_if(*names, [this](const auto& name) { return !is_of_replica(name, options()); });
+  }
+  return names;
+}
+
 // After a crash the stage is still kForgetful, and the next start moves the rest.
 Status Attendance::set_data_aside(Yield& yield) {
-  const auto names = world_.disk.list(yield, "");
+  Disk& disk = world_.disk;
+  const auto names = names_of_replica(yield);
   if (!names) return names.error();
+  // The new replica needs the space of the files that hold no data.
+  Status done = log::remove_reserve(yield, disk, Replica::kLogDirectory);
+  if (done) done = log::remove_spare(yield, disk, Replica::kLogDirectory);
   for (const std::string& name : *names) {
-    if (!is_of_replica(name, options())) continue;
     marks::may_stall(yield, "replica.setting_aside");
-    if (Status moved = set_aside(yield, world_.disk, name); !moved) return moved;
+    if (done) done = past_.gives_up ? remove_tree(yield, disk, name) : set_aside(yield, disk, name);
   }
+  // The empty folder shows that the node is not whole yet.
+  if (done && past_.gives_up) done = remove_set_aside(yield, disk);
+  if (done && past_.gives_up) done = disk.make_directory(yield, kAsideDirectory);
+  if (!done) return done;
   past_ = {.replica = past_.replica, .stage = Stage::kReturning};
   return write_member_file(yield, world_.disk, past_);
 }
@@ -108,7 +125,7 @@ void Attendance::give_up_log(Yield& yield, const Error& why) {
 void Attendance::store_and_restart(Yield& yield, const std::string& reason) {
   if (const Status written = write_member_file(yield, world_.disk, past_); !written) {
     halt(reason + "; " + written.error().message());
-  } else if (!has_forgotten()) {
+  } else if (!has_forgotten() || past_.gives_up) {
     world_.tasks.restart(reason);
   } else if (options().heals) {
     world_.tasks.restart(reason + "; the node sets its data aside, and returns as a new replica");

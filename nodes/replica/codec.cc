@@ -120,7 +120,8 @@ std::optional<PeerMessage> chunk_from_wire(wire::SnapshotChunk& in) {
                                   .edition = in.edition()},
                       .offset = in.offset(),
                       .bytes = std::move(*in.mutable_bytes()),
-                      .message = {}};
+                      .message = {},
+                      .space = in.space()};
   const bool inside = !chunk.bytes.empty() && chunk.offset < chunk.content.bytes &&
                       chunk.bytes.size() <= chunk.content.bytes - chunk.offset;
   if (!inside || in.has_snapshot() != (chunk.is_first() || chunk.is_last())) return std::nullopt;
@@ -137,11 +138,13 @@ std::optional<PeerMessage> chunk_from_wire(wire::SnapshotChunk& in) {
 std::optional<PeerMessage> ack_from_wire(const wire::SnapshotAck& in) {
   const auto verdict = verdict_from_wire(in.verdict());
   if (in.version() != kSnapshotVersion || !verdict) return std::nullopt;
-  return PeerMessage{GroupId(in.group()), SnapshotAck{.from = ReplicaId(in.from()),
-                                                      .to = ReplicaId(in.to()),
-                                                      .transfer = in.transfer(),
-                                                      .received = in.received(),
-                                                      .verdict = *verdict}};
+  SnapshotAck ack{.from = ReplicaId(in.from()),
+                  .to = ReplicaId(in.to()),
+                  .transfer = in.transfer(),
+                  .received = in.received(),
+                  .verdict = *verdict};
+  if (in.has_room()) ack.room = in.room();
+  return PeerMessage{GroupId(in.group()), ack};
 }
 
 std::optional<PeerMessage> kind_from_wire(wire::PeerMessage& in) {
@@ -181,6 +184,7 @@ Bytes encode(GroupId group, const SnapshotChunk& chunk, raft::GroupIdentity iden
   out.set_digest(chunk.content.digest);
   out.set_edition(chunk.content.edition);
   out.set_total(chunk.content.bytes);
+  out.set_space(chunk.space);
   out.set_offset(chunk.offset);
   out.set_bytes(chunk.bytes);
   out.set_checksum(checksum_of(out));
@@ -199,6 +203,7 @@ Bytes encode(GroupId group, const SnapshotAck& ack, raft::GroupIdentity identity
   out.set_transfer(ack.transfer);
   out.set_received(ack.received);
   out.set_verdict(wire_verdict(ack.verdict));
+  if (ack.room) out.set_room(*ack.room);
   return message.SerializeAsString();
 }
 

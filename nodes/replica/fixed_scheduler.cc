@@ -49,7 +49,9 @@ bool FixedScheduler::continue_from_snapshot(Yield& yield) {
   if (group_.applied() != wanted.index) return true;
   const log::SnapshotId kept{wanted.index, wanted.term};
   marks::may_stall(yield, "snapshot.installed");
-  const auto removed = group_.snapshots().store().remove_older(yield, kept, wanted.index);
+  log::SnapshotStore& files = group_.snapshots().store();
+  const auto removed = group_.machine()->unpacks() ? files.remove_before(yield, kept)
+                                                   : files.remove_older(yield, kept, wanted.index);
   if (removed) return true;
   if (removed.error().code != Errc::kCorrupt) {
     world_.tasks.halt("cannot remove old snapshots: " + removed.error().message());

@@ -107,8 +107,12 @@ class Group {
   std::optional<LogIndex> reach_of_full_members() const {
     return requests_.reach_of_full_members();
   }
+  // It leads, and the members that answer have no quorum with space.
+  bool quorum_lacks_space() const { return requests_.quorum_lacks_space(); }
   // Gives up the reserve for a moment, for work that frees space.
   void want_space() { log_.want_space(); }
+  // The same as long as the result lives.
+  log::SpaceClaim borrow_reserve() { return log_.borrow_reserve(); }
   LogIndex applied() const { return applied_; }
   // state() is at least as new as at any time before this start. Until then, it must not be shown
   // to a client, nor decide on rights.

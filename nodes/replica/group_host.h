@@ -35,6 +35,7 @@ struct Birth {
 //     suspends, because commands are applied meanwhile. The capture is read in any order.
 //   - load() writes beside the state, and need not sync. If the loaded machine takes over, begin()
 //     and end_batch() follow, and end_batch() replaces the state in one step.
+//   - keep_loaded() need not sync either, because flush() follows.
 //   - discard() and capture_bytes() are not called. Damage halts the node.
 class GroupHost {
  public:
@@ -48,6 +49,8 @@ class GroupHost {
   virtual Status flush(Yield& yield) = 0;
   // The disk space that flush() may need. The node reserves it.
   virtual std::uint64_t flush_bytes() const { return 0; }
+  // About the disk space of the states of all groups on this node.
+  virtual std::uint64_t bytes() const { return 0; }
   // An empty machine, for open() or load().
   virtual std::unique_ptr<machine::Machine> make_machine(GroupId group) = 0;
 

@@ -46,10 +46,15 @@ bool Group::recover(Yield& yield, const GroupLog& found, const std::vector<log::
 bool Group::open_machine(Yield& yield, const GroupLog& found) {
   Status opened =
       check_state_exists(yield, world_.disk, options_, options_.group, options_.self, found);
-  if (opened) opened = machine_->open(yield);
+  const auto open = [&] {
+    const LogIndex base = found.base().index;
+    const Status resumed = base ? machine_->resume_loaded(yield, base) : Status();
+    return resumed ? machine_->open(yield) : resumed;
+  };
+  if (opened) opened = open();
   while (!opened && opened.error().code == Errc::kNoSpace) {
     log_.wait_to_begin(yield);
-    opened = machine_->open(yield);
+    opened = open();
   }
   if (!opened) {
     machine_failed("cannot recover the state machine: ", opened.error(), found.configuration());

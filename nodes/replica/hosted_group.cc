@@ -100,6 +100,8 @@ void HostedGroup::run() {
 
 void HostedGroup::stop() {
   stop_core();
+  SnapshotInbox* const inbox = snapshots().inbox();
+  if (inbox != nullptr && inbox->is_running()) inbox->partial_removed();
   node_.entry_bytes -= std::exchange(entry_bytes_, 0);
   ++users_;
   node_.world.tasks.call_at(node_.world.clock.now(), [this] {

@@ -142,6 +142,11 @@ std::uint64_t HostedGroups::reserve_bytes() const {
          (node_->running.size() + ended_.size()) * kReserveBytesPerGroup;
 }
 
+std::uint64_t HostedGroups::room_for_snapshot(std::uint64_t free) const {
+  const std::uint64_t room = node_->log.space().room_for_snapshot(free);
+  return room - std::min(room, node_->bytes_beside_snapshot());
+}
+
 void HostedGroups::shorten_log() { node_->saver.free_space(); }
 
 bool HostedGroups::is_shortening() const { return node_->saver.is_freeing_space(); }

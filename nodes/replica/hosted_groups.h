@@ -46,6 +46,8 @@ class HostedGroups {
   std::vector<GroupId> running() const;
   // See ReplicaOptions::entry_bytes_max.
   std::uint64_t entry_bytes() const;
+  // The size of the largest state that the node would receive now, if this much is free.
+  std::uint64_t room_for_snapshot(std::uint64_t free) const;
 
   // For checks, which must also see the last step of a group.
   const HostedGroup* running_or_ending(GroupId id) const;

@@ -1,5 +1,6 @@
 // The engine holds the state of a hosted group, so its log is cut without a snapshot. One is made
-// when a follower needs it, and is a file there until the engine has flushed it.
+// when a follower needs it. A follower whose machine cannot unpack it keeps it as a file until the
+// engine has flushed it.
 
 #include <algorithm>
 #include <memory>
@@ -8,7 +9,6 @@
 #include "nodes/base/marks.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/hosting.h"
-#include "nodes/world/space.h"
 
 namespace plumbline::replica {
 namespace {
@@ -16,19 +16,10 @@ namespace {
 // Groups of a node that send snapshots at a time.
 constexpr std::size_t kSendingMax = 8;
 
-Status check_space_beside_flush(Yield& yield, Hosting& node, std::uint64_t bytes) {
-  return check_space(yield, node.world.disk, bytes + node.host.flush_bytes() / 2);
-}
-
-// A full node has given up its reserve. Half a snapshot in the engine could use that up, and
-// erasing it takes space too. So the file and its rows must both fit, and leave space for the flush
-// after which the file can go.
-Status check_space_for_snapshot(Yield& yield, Hosting& node, std::uint64_t bytes) {
-  // Rows of a failed attempt may still be in memory.
+void wait_for_flush(Yield& yield, Hosting& node) {
   const auto saved = std::make_shared<fiber::Event>();
   node.saver.save([saved] { saved->set(); });
   saved->wait(yield);
-  return check_space_beside_flush(yield, node, 2 * bytes);
 }
 
 }  // namespace
@@ -74,6 +65,7 @@ void HostedGroup::send_snapshot(const raft::Message& message) {
     ports.unreadable = [this](const Error& why) {
       if (why.code == Errc::kCorrupt) give_up_machine("cannot send the state: ", why, {});
     };
+    ports.too_large = {};  // each transfer has a new capture
     ports.idle = [this] { node_.sending.erase(options().group); };
     snapshots().open_outbox(std::move(ports));
   }
@@ -115,26 +107,31 @@ Result<SnapshotSource> HostedGroup::capture(Yield& yield, raft::Message& message
 void HostedGroup::open_inbox(const SnapshotChunk& chunk) {
   const std::pair transfer(chunk.term, chunk.transfer);
   if (files_ == Files::kBeingRemoved) return;
-  if (snapshots().inbox() && (transfer <= transfer_ || snapshots().inbox()->is_running())) return;
+  SnapshotInbox* const open = snapshots().inbox();
+  if (open != nullptr && transfer <= transfer_) return;
   transfer_ = transfer;
+  if (open != nullptr && open->is_running()) return open->partial_removed();
   files_ = Files::kSome;
   node_.saver.include(options().group);
   SnapshotInbox::Ports ports = snapshots().inbox_ports();
-  ports.prepare = [this, bytes = chunk.content.bytes](Yield& yield) {
-    Status ready = snapshots().store().open(yield);
-    if (ready) ready = snapshots().store().remove_partial(yield);
-    if (!ready || !node_.log.is_full()) return ready;
-    return check_space_for_snapshot(yield, node_, bytes);
+  const std::uint64_t copies = ports.unpack ? 1 : 2;
+  ports.admit = [this, copies, admit = std::move(ports.admit)](Yield& yield, std::uint64_t bytes,
+                                                               std::uint64_t& room) mutable {
+    return admit(yield, copies * bytes + node_.bytes_beside_snapshot(), room);
   };
-  // The node may have become full only during the transfer, and have loaded into its reserve.
-  ports.load = [this, load = std::move(ports.load)](Yield& yield, log::SnapshotId id) mutable {
-    Status done = load(yield, id);
-    if (done && node_.log.is_full()) {
-      done = check_space_beside_flush(yield, node_, 0);
-      if (!done) snapshots().drop_loaded();
-    }
-    return done;
-  };
+  if (ports.unpack) {
+    ports.unpack = [this, unpack = std::move(ports.unpack)](
+                       Yield& yield, const SnapshotContent& content, auto& from) mutable {
+      Status done = unpack(yield, content, from);
+      if (done) wait_for_flush(yield, node_);
+      return done;
+    };
+  } else {
+    ports.prepare = [this](Yield& yield) {
+      const Status ready = snapshots().store().open(yield);
+      return ready ? snapshots().store().remove_partial(yield) : ready;
+    };
+  }
   snapshots().open_inbox(std::move(ports));
 }
 

@@ -21,6 +21,8 @@ struct Hosting {
   HostedGroup* find(GroupId id) const;
   // Calls GroupHost::changed() soon, when no function of the group is running.
   void report_change(GroupId id);
+  // Rows of a snapshot that does not fit must be erased, which takes space too.
+  std::uint64_t bytes_beside_snapshot() const { return host.flush_bytes() / 2; }
   // Removes the directory of the snapshots of a group, durably. There may be none.
   Status remove_files(Yield& yield, GroupId id) const;
 

@@ -2,7 +2,8 @@
 // second is written, so the first readable one is the newest. Numbers are little-endian:
 //
 //   crc32c of the rest (4), version (1), stage (1), is_inherited (1), recent starts (1),
-//   replica (4), starts (4), for each recent start: token (4) and synced (8); zeros
+//   replica (4), starts (4), for each recent start: token (4) and synced (8); zeros;
+//   gives_up (1), which releases up to 0.5.0 ignore
 
 #include "nodes/replica/member_file.h"
 
@@ -23,7 +24,7 @@ constexpr std::size_t kPastBytes = 512;
 constexpr std::size_t kPastHeadBytes = 16;
 constexpr std::size_t kPastStartBytes = 12;
 constexpr std::array<std::uint64_t, 2> kPastOffsets{0, 4096};
-static_assert(kPastHeadBytes + Past::kStartsKept * kPastStartBytes <= kPastBytes);
+static_assert(kPastHeadBytes + Past::kStartsKept * kPastStartBytes < kPastBytes);
 
 }  // namespace
 
@@ -39,7 +40,8 @@ Bytes encode_past(const Past& past) {
     append_number(bytes, start.token);
     append_number(bytes, start.synced);
   }
-  bytes.resize(kPastBytes);
+  bytes.resize(kPastBytes - 1);
+  append_number(bytes, past.gives_up);
   store(bytes.data(), crc32c(BytesView(bytes).substr(4)));
   return bytes;
 }
@@ -52,7 +54,8 @@ std::optional<Past> decode_past(BytesView bytes) {
   Past past{.replica = number_at<ReplicaId>(bytes, 8),
             .stage = number_at<Past::Stage>(bytes, 5),
             .is_inherited = bytes[6] != 0,
-            .starts = number_at<std::uint32_t>(bytes, 12)};
+            .starts = number_at<std::uint32_t>(bytes, 12),
+            .gives_up = bytes.back() != 0};
   const std::size_t count = number_at<std::uint8_t>(bytes, 7);
   if (!past.replica || past.stage > Past::Stage::kReturning || count > Past::kStartsKept ||
       count > past.starts) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "nodes/base/unique_function.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/log/log.h"
+#include "nodes/log/space_keeper.h"
 #include "nodes/world/notice.h"
 #include "nodes/world/world.h"
 
@@ -20,10 +22,8 @@ namespace plumbline::replica {
 // The log of a node, shared by its groups. One fiber syncs it, so that one sync makes durable what
 // all groups have appended meanwhile.
 //
-// It also reserves space for the time when the disk is full: for snapshots of all groups as they
-// are now, and two segments. Without this reserve no group accepts writes, because nothing would be
-// left to free space with. On a full disk the reserve is given up, snapshots are written, the
-// segments that these replace are removed, and the reserve is restored.
+// It also keeps the node's reserve, as nodes/log/space.h decides. On a full disk, the groups write
+// snapshots, and the segments that these replace are removed.
 class NodeLog {
  public:
   // What the groups do for the log.
@@ -58,17 +58,27 @@ class NodeLog {
   void append(const log::Record& record);
   void sync() { to_sync_.set(); }
   void carry(log::Log::Carried entries) { log_->carry(std::move(entries)); }
-  // No space was found for a snapshot: gives up the reserve for it.
+  // A write has found no space: gives up the reserve for it.
   void want_space();
+  // The same for each failure of work without which the node cannot follow its log. The caller
+  // keeps `waiting` until that work is done.
+  void wait_for_space(log::SpaceClaim& waiting);
+  // The same for other work. The node takes no reserve that it may need, while the result lives.
+  log::SpaceClaim borrow_reserve();
+  // The space for a leader's snapshot. None: it does not fit.
+  std::optional<log::SpaceClaim> admit(Yield& yield, std::uint64_t bytes);
 
-  // Writes that add data are refused: less is free than space_mark().
-  bool is_full() const { return full_; }
+  const log::Space& space() const { return keeper_.space(); }
+  // Writes that add data are refused.
+  bool is_full() const { return space().is_full(); }
   // The same for another node, by its last message.
   bool is_peer_full(NodeId peer) const { return full_peers_.contains(peer); }
   bool has_full_peer() const { return !full_peers_.empty(); }
   void note_peer(NodeId peer, bool is_full);
   // It is full, but has enough space for commands that add no data.
-  bool has_space_for_deletes() const { return has_some_space_ && !waits_for_space(); }
+  bool has_space_for_deletes() const {
+    return space().state() == log::Space::State::kFull && !waits_for_space();
+  }
   // What was appended waits for space.
   bool waits_for_space() const { return log_->is_full(); }
   // The buffered bytes. While a flush waits for space, also those that it has written since.
@@ -88,11 +98,9 @@ class NodeLog {
  private:
   void run(Yield& yield);
   Status flush(Yield& yield);
-  Status wait_for_space(Yield& yield);
-  Status keep_reserve(Yield& yield);
-  Status free_space(Yield& yield);
-  std::uint64_t reserve_bytes();
-  void accept_no_writes();
+  Status make_room_for_flush(Yield& yield);
+  log::SpaceKeeper::Ports keeper_ports();
+  void tell_space();
 
   World& world_;
   log::Options options_;
@@ -104,16 +112,10 @@ class NodeLog {
   bool appended_ = false;     // since the log was opened
   bool base_written_ = true;  // since the last flush
   bool doubt_appended_ = false;
-  bool full_ = false;
+  log::SpaceKeeper keeper_;
+  bool told_full_ = false;
   std::set<NodeId> full_peers_;
-  bool has_some_space_ = false;
-  bool space_wanted_ = false;
-  Instant ask_for_space_at_;
   std::uint64_t backlog_bytes_ = 0;
-  // The bytes of further entries that fit beside the reserve, by its last check.
-  std::uint64_t room_ = UINT64_MAX;
-  // Segments that had been created when the reserve was last checked.
-  std::uint64_t segments_at_reserve_ = UINT64_MAX;
 };
 
 }  // namespace plumbline::replica

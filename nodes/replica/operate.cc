@@ -83,6 +83,7 @@ void Group::describe(wire::Status& status) const {
   status.set_doubt_until(core_->hard_state().doubt.until.value);
   status.set_damage(damage_);
   status.set_disk_full(log_.is_full());
+  status.set_space_wanted(log_.space().wanted_bytes(world_.clock.now()));
   status.set_log_bytes(log_.bytes());
   status.set_group_identity(identity_.origin.identity.value);
   status.set_store(options_.store);

@@ -195,16 +195,23 @@ Result<std::shared_ptr<machine::Machine>> load_machine(Yield& yield, log::Snapsh
   const std::string name = "the snapshot at entry " + std::to_string(id.index.value);
   if (!meta) return Error{Errc::kInvalid, name + " has no valid configuration"};
   SnapshotFile state(std::move(*file));
-  std::shared_ptr<machine::Machine> machine = make();
-  const Status loaded = machine->load(yield, id.index, state);
+  auto machine = load_state(yield, state, id.index, meta->digest, make);
   if (state.failed()) return *state.failed();
-  if (!loaded) return failure_to_load(loaded.error());
+  if (!machine) return machine;
   if (const Status end = state.check_end(yield); !end) return end.error();
-  if (machine->digest() != meta->digest) {
-    return Error{Errc::kInvalid, name + " has digest " + hex16(meta->digest) +
-                                     ", but its state has digest " + hex16(machine->digest())};
-  }
   return machine;
+}
+
+Result<std::shared_ptr<machine::Machine>> load_state(Yield& yield, machine::Snapshot& state,
+                                                     LogIndex index, std::uint64_t digest,
+                                                     const MakeMachine& make) {
+  std::shared_ptr<machine::Machine> machine = make();
+  const Status loaded = machine->load(yield, index, state);
+  if (!loaded) return failure_to_load(loaded.error());
+  if (machine->digest() == digest) return machine;
+  return Error{Errc::kInvalid, "the snapshot at entry " + std::to_string(index.value) +
+                                   " has digest " + hex16(digest) + ", but its state has digest " +
+                                   hex16(machine->digest())};
 }
 
 // For a machine whose own files hold all that the log no longer does: they are as good as a

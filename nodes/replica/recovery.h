@@ -85,6 +85,12 @@ log::Record record_of(GroupId group, LogIndex index, const raft::Entry& entry);
 Result<std::shared_ptr<machine::Machine>> load_machine(Yield& yield, log::SnapshotStore& store,
                                                        log::SnapshotId id, const MakeMachine& make);
 
+// The same for a state that should have this digest. Errors: those of `state` become kInvalid,
+// unless they are about a disk.
+Result<std::shared_ptr<machine::Machine>> load_state(Yield& yield, machine::Snapshot& state,
+                                                     LogIndex index, std::uint64_t digest,
+                                                     const MakeMachine& make);
+
 struct OpenedGroup {
   RecoveredGroup group;
   std::shared_ptr<machine::Machine> machine;

@@ -115,12 +115,20 @@ std::optional<LogIndex> Requests::reach_of_full_members() const {
   return reach;
 }
 
-bool Requests::needs_full_follower() const {
-  if (!log_.has_full_peer() || group_.core() == nullptr || core().leading() == nullptr)
+bool Requests::needs_full_follower() const { return lacks_quorum_with_space(/*has_space=*/true); }
+
+bool Requests::quorum_lacks_space() const { return lacks_quorum_with_space(!log_.is_full()); }
+
+// `has_space`: this replica counts as one with space.
+bool Requests::lacks_quorum_with_space(bool has_space) const {
+  if ((has_space && !log_.has_full_peer()) || group_.core() == nullptr ||
+      core().leading() == nullptr) {
     return false;
+  }
   const raft::Configuration& members = core().configuration();
   raft::Voters answering{options_.self};
-  raft::Voters with_space{options_.self};
+  raft::Voters with_space;
+  if (has_space) with_space.push_back(options_.self);
   for (const raft::Progress& peer : core().leading()->peers) {
     if (peer.silent || peer.in_doubt) continue;
     answering.push_back(peer.id);

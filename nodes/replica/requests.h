@@ -62,6 +62,8 @@ class Requests {
   // It leads, and can commit only with a follower whose disk is full. New data would use up that
   // follower's reserve, and then the group could commit neither deletes nor changes of members.
   bool needs_full_follower() const;
+  // group.h describes it.
+  bool quorum_lacks_space() const;
   // The last entry that some member with a full disk has stored. None: no member that answers is
   // full, or this one does not lead.
   std::optional<LogIndex> reach_of_full_members() const;
@@ -85,6 +87,7 @@ class Requests {
   bool disk_is_behind() const;
   bool disk_stays_behind();
   void make_way();
+  bool lacks_quorum_with_space(bool has_space) const;
   Reply no_space();
   Reply refused(raft::Refusal why) const;
   Reply not_leader() const;

@@ -98,11 +98,12 @@ Status Saver::run_round(Yield& yield) {
 
 // Other work of the node runs first, also if the engine has nothing to write.
 Status Saver::flush_engine(Yield& yield) {
+  log::SpaceClaim waiting;
   for (Duration pause;; pause = kFlushAgainEvery) {
     node_.world.tasks.sleep_until(yield, node_.world.clock.now() + pause);
     Status flushed = node_.host.flush(yield);
     if (flushed || flushed.error().code != Errc::kNoSpace) return flushed;
-    node_.log.want_space();
+    node_.log.wait_for_space(waiting);
   }
 }
 

@@ -5,6 +5,7 @@
 
 #include "nodes/base/marks.h"
 #include "nodes/replica/snapshot_meta.h"
+#include "nodes/replica/snapshot_pipe.h"
 
 namespace plumbline::replica {
 namespace {
@@ -16,6 +17,7 @@ constexpr trace::Kind kCame{"replica.snapshot_came",
 constexpr trace::Kind kRefused{"replica.snapshot_refused",
                                "cannot store the snapshot at entry {a} (error code {b})"};
 const trace::Probe kPartialFound{"replica.snapshot_partial_found", trace::Probe::Need::kOptional};
+const trace::Probe kTooLarge{"replica.snapshot_too_large", trace::Probe::Need::kOptional};
 const trace::Probe kOtherRefused{"replica.snapshot_other_refused", trace::Probe::Need::kOptional};
 const trace::Probe kCameUnusable{"replica.snapshot_came_unusable",
                                  trace::Probe::Need::kAfterDamage};
@@ -50,12 +52,17 @@ void SnapshotInbox::partial_removed() {
 // Only here no call is under way on the file, which can then be closed.
 void SnapshotInbox::run(Yield& yield) {
   for (;;) {
-    if (std::exchange(partial_removed_, false) && file_ != nullptr) forget();
+    if (std::exchange(partial_removed_, false) && (file_ != nullptr || pipe_ != nullptr)) forget();
     if (queue_.empty()) break;
     const SnapshotChunk chunk = std::move(queue_.front());
     queue_.pop_front();
     take(yield, chunk);
     release_next_early();
+  }
+  if (pipe_ != nullptr && !unpacking_ && !durable_) {
+    const Error error = pipe_->finish(yield).error();
+    forget();
+    react_to(error);
   }
   running_ = false;
 }
@@ -85,7 +92,9 @@ void SnapshotInbox::release_next_early() {
 }
 
 void SnapshotInbox::answer(const SnapshotChunk& chunk, SnapshotVerdict verdict) {
-  ports_.send(receiver_.answer(chunk, verdict));
+  SnapshotAck ack = receiver_.answer(chunk, verdict);
+  ack.room = std::exchange(room_, std::nullopt);
+  ports_.send(ack);
 }
 
 void SnapshotInbox::take(Yield& yield, const SnapshotChunk& chunk) {
@@ -114,6 +123,8 @@ void SnapshotInbox::take(Yield& yield, const SnapshotChunk& chunk) {
   const bool same = receiver_.content() != nullptr && *receiver_.content() == chunk.content;
   if (!durable_ || !same || !chunk.message) return;
   ports_.deliver(*chunk.message);
+  // What the core has not taken is gone, so its message must not be delivered again.
+  if (ports_.unpack) return forget();
   if (!ports_.went_without || !ports_.went_without(chunk.content.index)) return;
   // The file would stay until the next snapshot. One of the same entry waits for this task.
   const Status removed = store_.remove(yield, {chunk.content.index, chunk.content.term});
@@ -123,9 +134,7 @@ void SnapshotInbox::take(Yield& yield, const SnapshotChunk& chunk) {
 
 Status SnapshotInbox::begin(Yield& yield, const SnapshotChunk& chunk) {
   const raft::Message& message = *chunk.message;
-  pending_.clear();
-  file_ = nullptr;
-  durable_ = false;
+  close();
   const auto configuration =
       message.entries.empty() ? std::nullopt
                               : raft::decode_configuration(message.entries.front().payload.view());
@@ -135,11 +144,49 @@ Status SnapshotInbox::begin(Yield& yield, const SnapshotChunk& chunk) {
                         .digest = chunk.content.digest,
                         .edition = chunk.content.edition};
   if (Status ready = ports_.prepare ? ports_.prepare(yield) : Status(); !ready) return ready;
+  return ports_.unpack ? begin_unpacking(yield, chunk) : begin_file(yield, chunk, encode(meta));
+}
+
+Status SnapshotInbox::admit(Yield& yield, std::uint64_t bytes) {
+  if (!ports_.admit) return {};
+  std::uint64_t room = 0;
+  std::optional<log::SpaceClaim> claim = ports_.admit(yield, bytes, room);
+  if (!claim) {
+    world_.trace.reached(kTooLarge);
+    room_ = room;
+    return Errc::kNoSpace;
+  }
+  claim_ = std::move(*claim);
+  return {};
+}
+
+Status SnapshotInbox::begin_unpacking(Yield& yield, const SnapshotChunk& chunk) {
+  // An abandoned load frees its space first.
+  if (unpacking_) unpacked_.wait(yield);
+  const SnapshotContent& content = chunk.content;
+  const std::uint64_t space = chunk.space != 0 ? chunk.space : content.bytes;
+  if (Status fits = admit(yield, space); !fits) return fits;
+  world_.trace.emit(kComing, content.index.value, content.bytes, 0);
+  pipe_ = std::make_shared<SnapshotPipe>(world_, content.bytes);
+  unpacking_ = true;
+  unpacked_.clear();
+  world_.tasks.spawn("unpack snapshot", [this, content, pipe = pipe_](Yield& own) {
+    const Status loaded = ports_.unpack(own, content, *pipe);
+    pipe->end(loaded);
+    unpacking_ = false;
+    unpacked_.set();
+    if (!loaded && pipe == pipe_) start();  // no further piece may come
+  });
+  return keep(yield, chunk.bytes);
+}
+
+Status SnapshotInbox::begin_file(Yield& yield, const SnapshotChunk& chunk, Blob meta) {
   auto file = store_.resume(yield, {.id = {chunk.content.index, chunk.content.term},
-                                    .meta = encode(meta),
+                                    .meta = std::move(meta),
                                     .bytes = chunk.content.bytes});
   if (!file) return file.error();
   file_ = std::move(*file);
+  if (Status fits = admit(yield, chunk.content.bytes - file_->bytes()); !fits) return fits;
   world_.trace.emit(kComing, chunk.content.index.value, chunk.content.bytes, file_->bytes());
   if (file_->bytes() == 0) return keep(yield, chunk.bytes);
   world_.trace.reached(kPartialFound);
@@ -149,6 +196,8 @@ Status SnapshotInbox::begin(Yield& yield, const SnapshotChunk& chunk) {
 
 // The file takes whole chunks of its own size, and a shorter one at its end.
 Status SnapshotInbox::keep(Yield& yield, BytesView bytes) {
+  claim_.use(bytes.size());
+  if (pipe_ != nullptr) return pipe_->write(yield, bytes);
   pending_ += bytes;
   std::size_t done = 0;
   Status kept;
@@ -164,8 +213,17 @@ Status SnapshotInbox::keep(Yield& yield, BytesView bytes) {
 }
 
 Status SnapshotInbox::finish(Yield& yield) {
-  const log::SnapshotId id = file_->header().id;
   marks::may_stall(yield, "snapshot.received");
+  Status done = pipe_ != nullptr ? pipe_->finish(yield) : finish_file(yield);
+  if (!done) return done;
+  claim_ = {};
+  durable_ = true;
+  world_.trace.emit(kCame, receiver_.content()->index.value, receiver_.content()->bytes);
+  return {};
+}
+
+Status SnapshotInbox::finish_file(Yield& yield) {
+  const log::SnapshotId id = file_->header().id;
   Status done = file_->finish(yield);
   file_ = nullptr;
   marks::may_stall(yield, "snapshot.before_load");
@@ -176,10 +234,7 @@ Status SnapshotInbox::finish(Yield& yield) {
     const Status removed = store_.remove(yield, id);
     if (!removed && removed.error().code != Errc::kNotFound) return removed;
   }
-  if (!done) return done;
-  durable_ = true;
-  world_.trace.emit(kCame, receiver_.content()->index.value, receiver_.content()->bytes);
-  return {};
+  return done;
 }
 
 // A full disk is the sender's concern, and one that spoilt what it was given: it tries again. What
@@ -188,7 +243,12 @@ Status SnapshotInbox::finish(Yield& yield) {
 void SnapshotInbox::give_up(const SnapshotChunk& chunk, const Error& error) {
   world_.trace.emit(kRefused, chunk.content.index.value, static_cast<std::uint64_t>(error.code));
   forget();
+  const bool has_written = !room_;
   answer(chunk, SnapshotVerdict::kRefused);
+  if (has_written) react_to(error);
+}
+
+void SnapshotInbox::react_to(const Error& error) {
   if (error.code == Errc::kNoSpace) ports_.no_space();
   const bool is_unusable = error.code == Errc::kInvalid || error.code == Errc::kCorrupt;
   if (is_unusable) world_.trace.reached(kCameUnusable);
@@ -196,12 +256,18 @@ void SnapshotInbox::give_up(const SnapshotChunk& chunk, const Error& error) {
   if (!passes) ports_.failed(error);
 }
 
+void SnapshotInbox::close() {
+  pending_.clear();
+  file_ = nullptr;
+  if (pipe_ != nullptr) std::exchange(pipe_, nullptr)->abandon();
+  claim_ = {};
+  durable_ = false;
+}
+
 void SnapshotInbox::forget() {
   receiver_.forget();
   early_.clear();
-  pending_.clear();
-  file_ = nullptr;
-  durable_ = false;
+  close();
 }
 
 }  // namespace plumbline::replica

@@ -34,6 +34,8 @@ struct SnapshotChunk {
   // With the first piece and the last: the message that the whole stands for. The first tells what
   // is to be kept beside the state, the last is what the receiver's core is given.
   std::optional<raft::Message> message;
+  // With the first piece: about the disk space that the whole needs. Zero: content.bytes.
+  std::uint64_t space = 0;
 
   bool is_first() const { return offset == 0; }
   bool is_last() const { return offset + bytes.size() == content.bytes; }
@@ -52,6 +54,8 @@ struct SnapshotAck {
   std::uint64_t transfer = 0;
   std::uint64_t received = 0;  // bytes from the beginning: where to go on
   SnapshotVerdict verdict = SnapshotVerdict::kGoOn;
+  // It is refused because it does not fit: the receiver has space for a snapshot of this size.
+  std::optional<std::uint64_t> room = std::nullopt;
 
   friend bool operator==(const SnapshotAck&, const SnapshotAck&) = default;
 };

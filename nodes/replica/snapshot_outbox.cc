@@ -16,6 +16,8 @@ constexpr trace::Kind kUnreadable{"replica.snapshot_unreadable",
                                   "cannot read its snapshot at entry {a} (error code {b})"};
 const trace::Probe kGaveUp{"replica.snapshot_transfer_given_up", trace::Probe::Need::kOptional};
 const trace::Probe kResumed{"replica.snapshot_transfer_resumed", trace::Probe::Need::kOptional};
+// After a refusal for lack of space.
+constexpr Duration kOfferAgainAfter = milliseconds(500);
 
 }  // namespace
 
@@ -45,6 +47,7 @@ void SnapshotOutbox::acknowledged(const SnapshotAck& ack) {
   if (first_answer && sender.acknowledged_bytes() > options_.chunk_bytes) {
     world_.trace.reached(kResumed);
   }
+  if (ack.transfer == found->second->number && ack.room) found->second->room = ack.room;
   found->second->changed.set();
 }
 
@@ -69,6 +72,11 @@ void SnapshotOutbox::run(Yield& yield, const std::shared_ptr<Transfer>& transfer
     if (sender.state() == SnapshotSender::State::kGaveUp) world_.trace.reached(kGaveUp);
     world_.trace.emit(kEnded, to.value, transfer->source.content.index.value,
                       sender.acknowledged_bytes(), static_cast<std::uint64_t>(sender.state()));
+  }
+  if (transfer->room) {
+    transfer->source = {};  // it keeps files that the leader may want to free
+    if (ports_.too_large) ports_.too_large(*transfer->room);
+    world_.tasks.sleep_until(yield, world_.clock.now() + kOfferAgainAfter);
   }
   const auto found = transfers_.find(to);
   if (found == transfers_.end() || found->second != transfer) return;
@@ -115,6 +123,8 @@ bool SnapshotOutbox::send(Yield& yield, Transfer& transfer, SnapshotSender::Piec
   marks::may_stall(yield, "snapshot.before_chunk");
   if (!read(yield, transfer, piece, chunk.bytes)) return false;
   if (chunk.is_first() || chunk.is_last()) chunk.message = transfer.message;
+  const std::uint64_t space = transfer.source.state->loaded_bytes();
+  if (chunk.is_first() && space != chunk.content.bytes) chunk.space = space;
   if (goes_on(transfer)) ports_.send(chunk);
   return true;
 }

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 
 #include "nodes/fiber/sync.h"
 #include "nodes/log/snapshot_store.h"
@@ -34,6 +35,8 @@ class SnapshotOutbox {
     UniqueFunction<void(const Error& why)> unreadable;
     // Optional: the last fiber ends.
     UniqueFunction<void()> idle;
+    // Optional: the receiver has refused it, and has space only for a snapshot of this size.
+    UniqueFunction<void(std::uint64_t room)> too_large = {};
   };
   struct State {
     std::uint64_t sent = 0;
@@ -55,6 +58,7 @@ class SnapshotOutbox {
     SnapshotSource source;
     std::unique_ptr<SnapshotSender> sender;
     fiber::Event changed;
+    std::optional<std::uint64_t> room;  // SnapshotAck::room
   };
 
   void run(Yield& yield, const std::shared_ptr<Transfer>& transfer);

@@ -1,6 +1,7 @@
 #include "nodes/replica/snapshots.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -407,7 +408,21 @@ SnapshotOutbox::Ports Snapshots::outbox_ports() {
     }
     renew();
   };
+  // An idle store would otherwise go on offering the state from before its deletes.
+  out.too_large = [this](std::uint64_t room) {
+    if (group_.machine()->bytes() <= room) renew();
+  };
   return out;
+}
+
+Status Snapshots::unpack(Yield& yield, const SnapshotContent& content, machine::Snapshot& from) {
+  incoming_.reset();
+  auto machine = load_state(yield, from, content.index, content.digest, options_.make_machine);
+  if (!machine) return machine.error();
+  marks::may_stall(yield, "snapshot.unpacked");
+  if (Status kept = (*machine)->keep_loaded(yield, content.index); !kept) return kept;
+  keep_incoming({content.index, content.term}, std::move(*machine));
+  return {};
 }
 
 SnapshotInbox::Ports Snapshots::inbox_ports() {
@@ -421,6 +436,18 @@ SnapshotInbox::Ports Snapshots::inbox_ports() {
     incoming_.emplace(id, std::move(*machine));
     return Status();
   };
+  in.admit = [this](Yield& yield, std::uint64_t bytes, std::uint64_t& room) {
+    std::optional<log::SpaceClaim> claim = log_.admit(yield, bytes);
+    if (!claim) room = log_.space().room_for_snapshot(world_.disk.free_bytes(yield));
+    return claim;
+  };
+  if (group_.machine()->unpacks()) {
+    // The last snapshot has no file, so its state must stay until the group has continued from it.
+    in.prepare = [this](Yield&) {
+      return group_.applied() < core().base().index ? Status(Errc::kNotFound) : Status();
+    };
+    in.unpack = std::bind_front(&Snapshots::unpack, this);
+  }
   in.deliver = [this](raft::Message message) {
     group_.drive(raft::Receive{std::move(message)});
     const raft::SnapshotMeta& now = core().snapshot();

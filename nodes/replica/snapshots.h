@@ -94,6 +94,7 @@ class Snapshots {
   Status write_chunks(Yield& yield, const Taken& taken, log::SnapshotWriter& file);
   Result<bool> keep_checkpoint(Yield& yield, Taken& taken);
   Result<SnapshotSource> open_snapshot(Yield& yield, log::SnapshotId id);
+  Status unpack(Yield& yield, const SnapshotContent& content, machine::Snapshot& from);
 
   Group& group_;
   World& world_;

@@ -66,6 +66,18 @@ Status check_may_restore(Yield& yield, Storage& storage, const Options& options)
                                       {Advice::Action::kDropFlag, options.self.node, "--restore"})};
 }
 
+// The store that has made the backup may have been full, so these rows may use a part of the
+// reserve.
+Status write_copies(Yield& yield, Storage& storage, const std::vector<Row>& rows) {
+  if (!storage.has_space_for_copies()) {
+    if (Status made = storage.make_space(yield); !made) return made;
+  }
+  if (storage.has_space_for_copies()) return storage.write(yield, rows);
+  return Error{
+      Errc::kNoSpace,
+      "the node's share of the backup does not fit; restore it on an empty, larger volume"};
+}
+
 Status write_share(Yield& yield, Storage& storage, const Options& options) {
   const hash_ring::Layout layout(founding_record(options), options.hash);
   std::vector<Row> rows;
@@ -80,11 +92,11 @@ Status write_share(Yield& yield, Storage& storage, const Options& options) {
     bytes += rows.back().name.size() + key.size() + value.size();
     if (bytes < kRestoredAtOnceBytes) return {};
     bytes = 0;
-    return storage.write(yield, std::exchange(rows, {}));
+    return write_copies(yield, storage, std::exchange(rows, {}));
   };
   if (const auto read = backup::read(yield, *options.backup, kStoreName, take); !read)
     return read.error();
-  return rows.empty() ? Status() : storage.write(yield, rows);
+  return rows.empty() ? Status() : write_copies(yield, storage, rows);
 }
 
 }  // namespace

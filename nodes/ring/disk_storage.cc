@@ -9,9 +9,9 @@
 #include "nodes/fiber/fiber.h"
 #include "nodes/log/log.h"
 #include "nodes/log/segment.h"
+#include "nodes/log/space_keeper.h"
 #include "nodes/ring/codec.h"
 #include "nodes/ring/storage.h"
-#include "nodes/world/space.h"
 
 namespace plumbline::ring {
 namespace {
@@ -20,7 +20,6 @@ constexpr BytesView kFolderPrefix = "copies-";
 constexpr const char* kAppliedRow = "applied";  // the index of the last entry in the engine
 constexpr GroupId kGroup{1};
 constexpr Term kTerm{1};  // which this log does not need
-constexpr Duration kAskForSpaceEvery = milliseconds(100);
 
 bool lacks_space(const Status& status) { return !status && status.error().code == Errc::kNoSpace; }
 
@@ -87,13 +86,17 @@ Result<std::set<std::uint64_t>> list_folders(Yield& yield, Disk& disk) {
 // A write is first synced in the log and then committed to the engine. Both are in the folder
 // copies-N with the greatest N; the others were abandoned.
 //
-// The log keeps a reserve. When a write finds no space, or the reserve cannot grow with the tables,
-// the storage is full: it gives the reserve up, for tombstones and for tables without the deleted
-// values. It stays full until the reserve is restored.
+// The log keeps a reserve (nodes/log/space.h). A full storage uses it for tombstones, and for
+// tables without the deleted values.
 class DiskStorage final : public Storage {
  public:
   DiskStorage(World& world, const storage::EngineOptions& options)
-      : world_(world), options_(options) {
+      : world_(world),
+        options_(options),
+        keeper_(world, log_options(),
+                {.state_bytes = [this] { return engine_->compaction_bytes(); },
+                 .free_space = [] {},  // make_space() is called anyway
+                 .is_freeing = [] { return false; }}) {
     // Filters then spare the read of a key that a table lacks.
     options_.group_of = [](BytesView name) { return name; };
   }
@@ -148,7 +151,7 @@ class DiskStorage final : public Storage {
     // By then, the engine has written most entries to its tables.
     const bool is_early =
         logged_bytes_ >= options_.flush_bytes / 8 && marks::unusual("ring.early_flush");
-    if (!is_full_ && (is_early || logged_bytes_ >= 2 * options_.flush_bytes)) {
+    if (!is_full() && (is_early || logged_bytes_ >= 2 * options_.flush_bytes)) {
       if (Status done = accept_no_space(yield, shorten_log(yield)); !done) return done;
     }
     for (const Row& row : rows) {
@@ -156,6 +159,7 @@ class DiskStorage final : public Storage {
       log::Record record{.group = kGroup, .term = kTerm, .index = last_};
       record.payload = Blob(encode_row(row));
       logged_bytes_ += record.payload.size();
+      keeper_.note_appended(record.payload.size());
       log_->append(record);
       has_new_copies_ = has_new_copies_ || row.name.starts_with(kCopiesBegin);
     }
@@ -164,25 +168,24 @@ class DiskStorage final : public Storage {
   }
 
   bool is_durable() const override { return true; }
-  bool is_full() const override { return is_full_; }
+  bool is_full() const override { return keeper_.space().is_full(); }
+  bool has_space_for_copies() const override { return keeper_.space().has_space_for_copies(); }
   std::size_t spare_bytes() const override { return segment_bytes() / 2; }
 
   Status make_space(Yield& yield) override {
     Status done = engine_->commit(yield);
     if (done) uncommitted_.clear();
-    if (done && !rewrite_from_ && (has_new_copies_ || logged_bytes_ >= segment_bytes())) {
-      done = shorten_log(yield);
-      if (done && std::exchange(has_new_copies_, false)) rewrite_from_.emplace();
+    const bool begins_pass = !rewrite_from_ && has_new_copies_;
+    if (done && (begins_pass || log_->segments() > 1)) done = shorten_log(yield);
+    if (done && begins_pass) {
+      has_new_copies_ = false;
+      rewrite_from_.emplace();
     }
-    if (!done) return accept_no_space(yield, done);
-    // One more segment, so that the next write does not make it full again.
-    done = log_->reserve(yield, reserve_bytes() + segment_bytes());
-    if (done) {
-      is_full_ = false;
-      rewrite_from_.reset();
-    } else if (lacks_space(done) && rewrite_from_) {
+    if (done) done = keeper_.measure(yield, *log_);
+    // A pass that stops here goes on when the disk is full again.
+    if (done && is_full() && rewrite_from_) {
       const auto next = engine_->rewrite_tables(yield, *rewrite_from_);
-      rewrite_from_ = next ? *next : std::nullopt;
+      if (next) rewrite_from_ = *next;
       if (!next) done = next.error();
     }
     return accept_no_space(yield, done);
@@ -211,20 +214,21 @@ class DiskStorage final : public Storage {
   std::uint64_t segment_bytes() const {
     return std::max<std::uint64_t>(options_.flush_bytes / 4, 64 << 10);
   }
-  std::uint64_t reserve_bytes() const {
-    return space_mark(engine_->compaction_bytes(), segment_bytes());
+  log::Options log_options() const {
+    log::Options options;
+    options.identity.node = world_.self;
+    options.segment_bytes = segment_bytes();
+    return options;
   }
 
   // Passes on any other status.
   Status accept_no_space(Yield& yield, const Status& status) {
-    if (!lacks_space(status)) return status;
-    is_full_ = true;
-    return log_->release(yield);
+    return lacks_space(status) ? keeper_.note_log_failure(yield, *log_) : status;
   }
 
   // The log cannot take records back, so this waits if even the reserve is used up.
   Status flush_log(Yield& yield) {
-    for (Duration pause;; pause = kAskForSpaceEvery) {
+    for (Duration pause;; pause = log::Space::kMeasureEvery) {
       Status done = log_->flush(yield);
       if (done || !log_->is_full()) return done;
       done = accept_no_space(yield, done);
@@ -285,11 +289,8 @@ class DiskStorage final : public Storage {
       logged_bytes_ += record.payload.size();
       if (record.index > applied) rows.push_back(decode_row(record.payload.view()));
     };
-    log::Options options;
-    options.identity.node = world_.self;
-    options.segment_bytes = segment_bytes();
     auto opened =
-        log::Log::open(yield, world_.disk, world_.trace, folder() + "/log", options, replay);
+        log::Log::open(yield, world_.disk, world_.trace, folder() + "/log", log_options(), replay);
     if (!opened) return opened.error();
     if (!opened->damages.empty()) return Error{Errc::kCorrupt, opened->damages.front().where};
     if (applied < base || applied > last_) {
@@ -311,7 +312,7 @@ class DiskStorage final : public Storage {
     if (lacks_space(done)) {
       for (const Row& row : rows) uncommitted_[row.name] = row.value;
     }
-    if (done && !is_full_) done = prepare_for_faults(yield);
+    if (done && !is_full()) done = prepare_for_faults(yield);
     return accept_no_space(yield, done);
   }
 
@@ -321,9 +322,7 @@ class DiskStorage final : public Storage {
       if (Status flushed = engine_->flush(yield); !flushed) return flushed;
       tables_need_log_ = true;
     }
-    const std::uint64_t segments = log_->counters().segments_created;
-    if (std::exchange(segments_at_reserve_, segments) == segments) return {};
-    return log_->reserve(yield, reserve_bytes());
+    return keeper_.check(yield, *log_);
   }
 
   Status shorten_log(Yield& yield) {
@@ -344,14 +343,13 @@ class DiskStorage final : public Storage {
 
   World& world_;
   storage::EngineOptions options_;
+  log::SpaceKeeper keeper_;
   std::set<std::uint64_t> folders_;
   std::unique_ptr<storage::Engine> engine_;
   std::unique_ptr<log::Log> log_;
   LogIndex last_;                   // in the log
   std::uint64_t logged_bytes_ = 0;  // that only the log makes durable
   bool tables_need_log_ = false;
-  std::optional<std::uint64_t> segments_at_reserve_;
-  bool is_full_ = false;
   Rows uncommitted_;            // in the log, while the engine has no space to take them
   bool has_new_copies_ = true;  // since the tables were last rewritten
   std::optional<Bytes> rewrite_from_;

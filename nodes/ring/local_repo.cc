@@ -250,7 +250,10 @@ bool LocalKVRepo::has_space_for(const quorum::Copy& copy, quorum::Origin origin)
   if (!is_full()) bytes_while_full_ = 0;
   if (!is_full() || !copy.value) return true;
   const std::size_t most = std::min(kBytesWhileFullMax, storage_.spare_bytes());
-  if (origin == quorum::Origin::kWriter || bytes_while_full_ >= most) return false;
+  if (origin == quorum::Origin::kWriter) return false;
+  // The others have accepted a little more than fits beside a reserve.
+  if (!state_.whole && storage_.has_space_for_copies()) return true;
+  if (bytes_while_full_ >= most) return false;
   bytes_while_full_ += kKeyBytesMax + copy.value->size();
   return true;
 }

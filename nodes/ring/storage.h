@@ -45,6 +45,8 @@ class Storage {
   virtual std::string abandoned() const { return {}; }
   // True while there is space only for small writes. The node then stores no new values.
   virtual bool is_full() const { return false; }
+  // It has space for the values that other owners have accepted, perhaps only in its reserve.
+  virtual bool has_space_for_copies() const { return !is_full(); }
   // How much of its reserve the values may take that a full node still stores for reads.
   virtual std::size_t spare_bytes() const { return SIZE_MAX; }
   // Called at intervals while is_full(), between two writes.

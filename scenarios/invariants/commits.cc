@@ -112,6 +112,8 @@ void RaftInvariants::observe_matches(Mirror& mirror, const raft::Raft& core) {
 void RaftInvariants::observe_applied(Mirror& mirror, const replica::Group& member) {
   mirror.kept_state = member.saved();
   const LogIndex applied = member.applied();
+  if (applied < member.core()->base().index && member.state().unpacks())
+    mirror.unpacked = member.core()->base().index;
   if (member.has_replayed()) {
     // A damaged disk may lose its last batch unnoticed.
     if (applied < mirror.shown && damages_(mirror.node) == 0) {

@@ -46,6 +46,8 @@ struct Mirror {
   log::Options log_options;
   replica::MakeMachine make_machine;
   std::optional<LogIndex> kept_state;  // of a machine with files of its own: Machine::durable()
+  // The last snapshot of a leader that such a machine has unpacked, in place of a file.
+  LogIndex unpacked;
   std::vector<LoggedEntry> log;        // index 1 first, also of what the replica has compacted
   LogIndex base;                       // entries up to here are known from what was committed
   LogIndex durable;                    // entries up to here were synced

@@ -85,7 +85,8 @@ RaftInvariants::Image RaftInvariants::recover_image(const Mirror& mirror) const 
   image.tail.emplace(*all);
   const std::vector<log::Damage>& damages = all->found.damages;
   const auto recovered = [&]() -> Result<replica::RecoveredGroup> {
-    const LogIndex kept = mirror.kept_state.value_or(LogIndex());
+    LogIndex kept = mirror.kept_state.value_or(LogIndex());
+    if (log.base().index == mirror.unpacked) kept = std::max(kept, mirror.unpacked);
     if (mirror.kept_state && (!kept || kept < log.base().index)) {
       // A leader's snapshot is newer than the machine's own files. Its state is not loaded: that
       // would take a second engine in the running node.

@@ -3,6 +3,7 @@
 #include "nodes/base/marks.h"
 #include "nodes/controller/namespaces/command.h"
 #include "nodes/storage/sqlite_pages.h"
+#include "nodes/storage/states.h"
 #include "nodes/trace/trace.h"
 #include "nodes/world/aside.h"
 
@@ -53,6 +54,14 @@ Status Machine::load(Yield& yield, LogIndex index, machine::Snapshot& from) {
   return Error{Errc::kInvalid, "the snapshot has the state after entry " +
                                    std::to_string(position_.applied.value) + ", not after entry " +
                                    std::to_string(index.value)};
+}
+
+Status Machine::keep_loaded(Yield& yield, LogIndex index) {
+  return tables_->store().keep_loaded(yield, index);
+}
+
+Status Machine::resume_loaded(Yield& yield, LogIndex index) {
+  return storage::resume_take_over(yield, world_.disk, root_, index);
 }
 
 Status Machine::use(Yield& yield, Result<std::shared_ptr<storage::SqliteStore>> opened) {

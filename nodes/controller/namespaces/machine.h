@@ -37,6 +37,9 @@ class Machine final : public machine::Machine {
   Status open(Yield& yield) override;
   Status discard(Yield& yield) override;
   Status load(Yield& yield, LogIndex index, machine::Snapshot& from) override;
+  bool unpacks() const override { return true; }
+  Status keep_loaded(Yield& yield, LogIndex index) override;
+  Status resume_loaded(Yield& yield, LogIndex index) override;
   void begin() override;
   std::optional<LogIndex> durable() const override {
     return tables_ ? tables_->durable() : LogIndex();

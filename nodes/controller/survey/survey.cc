@@ -11,6 +11,8 @@ constexpr std::size_t kVerifiedAtOnce = 1 << 20;
 // Reading a capture verifies each page.
 Status read_namespaces(Yield& yield, World& world, salvage::Survey& survey) {
   namespaces::Machine machine(world, Node::kDirectory, nullptr);
+  salvage::GroupSurvey& group = survey.groups.at(salvage::kMainGroup);
+  if (Status resumed = machine.resume_loaded(yield, group.log.base.index); !resumed) return resumed;
   if (Status opened = machine.open(yield); !opened) return opened;
   const auto pages = machine.capture(yield);
   if (!pages) return pages.error();
@@ -19,7 +21,7 @@ Status read_namespaces(Yield& yield, World& world, salvage::Survey& survey) {
     if (!part) return part.error();
     offset += part->size();
   }
-  survey.groups.at(salvage::kMainGroup).applied = machine.durable();
+  group.applied = machine.durable();
   return {};
 }
 

@@ -21,8 +21,8 @@ namespace plumbline::etcd {
 namespace {
 
 // A defragmentation that lacks space uses the node's reserve.
-constexpr int kAttemptsWithReserve = 3;
-constexpr Duration kReserveIsFreeAfter = milliseconds(30);
+constexpr int kAttemptsWithReserve = 10;
+constexpr Duration kReserveIsFreeAfter = milliseconds(100);
 
 namespace pb = etcdserverpb;
 using http2::GrpcCode;
@@ -217,8 +217,9 @@ GrpcStatus Maintenance::defragment(Yield& yield, const Bytes& origin) {
   if (machine().engine() == nullptr) return {};
   for (std::optional<Bytes> from(std::in_place); from;) {
     Result<std::optional<Bytes>> next = machine().engine()->rewrite_tables(yield, *from);
+    log::SpaceClaim reserve;
     for (int i = 0; i < kAttemptsWithReserve && !next && next.error().code == Errc::kNoSpace; ++i) {
-      group_.want_space();
+      reserve = group_.borrow_reserve();
       world_.tasks.sleep_until(yield, world_.clock.now() + kReserveIsFreeAfter);
       next = machine().engine()->rewrite_tables(yield, *from);
     }

@@ -6,6 +6,7 @@
 #include "nodes/base/little_endian.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/fiber/fiber.h"
+#include "nodes/storage/states.h"
 #include "nodes/world/aside.h"
 #include "nodes/world/memory_budget.h"
 
@@ -91,6 +92,14 @@ Status DiskMachine::load(Yield& yield, LogIndex index, machine::Snapshot& from) 
   return Error{Errc::kInvalid, "the snapshot has the state after entry " +
                                    std::to_string(applied_.value) + ", not after entry " +
                                    std::to_string(index.value)};
+}
+
+Status DiskMachine::keep_loaded(Yield& yield, LogIndex index) {
+  return engine_->keep_loaded(yield, index);
+}
+
+Status DiskMachine::resume_loaded(Yield& yield, LogIndex index) {
+  return storage::resume_take_over(yield, world_.disk, root_, index);
 }
 
 Status DiskMachine::use(Yield& yield, std::unique_ptr<storage::Engine> engine) {

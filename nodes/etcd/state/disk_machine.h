@@ -45,6 +45,9 @@ class DiskMachine final : public Machine {
   Status supersede_former(Yield& yield) override { return engine_->take_over(yield); }
   Status discard(Yield& yield) override;
   Status load(Yield& yield, LogIndex index, machine::Snapshot& from) override;
+  bool unpacks() const override { return true; }
+  Status keep_loaded(Yield& yield, LogIndex index) override;
+  Status resume_loaded(Yield& yield, LogIndex index) override;
   std::optional<LogIndex> durable() const override { return durable_; }
   Status show(Yield& yield, const View& view) const override;
   Status scan(Yield& yield, const View& view) const override;

@@ -19,10 +19,12 @@ Status read_mvcc_tables(Yield& yield, World& world) {
 }
 
 Status read_mvcc(Yield& yield, World& world, salvage::Survey& survey) {
-  if (Status whole = read_mvcc_tables(yield, world); !whole) return whole;
+  salvage::GroupSurvey& group = survey.groups.at(salvage::kMainGroup);
   DiskMachine machine(world, Node::kDirectory, {});
+  if (Status resumed = machine.resume_loaded(yield, group.log.base.index); !resumed) return resumed;
+  if (Status whole = read_mvcc_tables(yield, world); !whole) return whole;
   if (Status opened = machine.open(yield); !opened) return opened;
-  survey.groups.at(salvage::kMainGroup).applied = machine.durable();
+  group.applied = machine.durable();
   return {};
 }
 

@@ -1,5 +1,6 @@
 #include "nodes/partition/host/image.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <iterator>
 #include <map>
@@ -43,6 +44,7 @@ class Image final : public machine::Capture {
   }
 
   Status add(Yield& yield, char tag, Span span) {
+    stored_bytes_ += view_->estimate_bytes(yield, span.from, span.to);
     return for_pages(yield, *view_, std::move(span), [&](const state_store::Page& page) {
       pages_[bytes_] = {
           tag, {page.front().first, placement::key_after(page.back().first)}, page.size()};
@@ -53,6 +55,10 @@ class Image final : public machine::Capture {
 
   bool is_checkpoint() const override { return true; }
   std::uint64_t bytes() const override { return bytes_; }
+  // Tables are compressed, but the estimate also counts replaced rows.
+  std::uint64_t loaded_bytes() const override {
+    return std::min(bytes_, head_.size() + stored_bytes_);
+  }
 
   Result<Bytes> read(Yield& yield, std::uint64_t offset, std::size_t most) override {
     if (offset < head_.size()) return head_.substr(offset, most);
@@ -77,6 +83,7 @@ class Image final : public machine::Capture {
   Bytes head_;
   std::map<std::uint64_t, Place> pages_;  // by offset
   std::uint64_t bytes_ = 0;
+  std::uint64_t stored_bytes_ = 0;
   Bytes last_;  // the page that was read last
   std::uint64_t last_begin_ = 0;
 };

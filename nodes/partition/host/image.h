@@ -11,6 +11,9 @@ namespace plumbline::partition {
 
 // An image is loaded under this many consecutive numbers: rows, binlog, merged binlogs.
 inline constexpr std::uint64_t kImageNumbers = 2 + pipeline::kMergedBinlogsMax;
+inline Span image_span(std::uint64_t number) {
+  return {span_of(number).from, span_of(number + kImageNumbers).from};
+}
 
 // The state, rows and binlog of a replica, for a follower (FORMAT.md). It is read from the view
 // when it is sent, and takes no space on the disk.

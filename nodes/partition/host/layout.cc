@@ -23,6 +23,8 @@ Span span_of_space(char space) { return {Bytes(1, space), Bytes(1, static_cast<c
 
 Bytes record_key(GroupId group) { return kRecordSpace + big_endian(group.value); }
 
+Bytes loaded_key(std::uint64_t number) { return kLoadedSpace + big_endian(number); }
+
 Bytes stored_key(std::uint64_t number, BytesView key) {
   return ('r' + big_endian(number)).append(key);
 }

@@ -23,8 +23,11 @@ struct Span {
 
 inline constexpr char kRecordSpace = 'p';
 inline constexpr char kGarbageSpace = 'g';
+inline constexpr char kLoadedSpace = 'l';
 Span span_of_space(char space);
 Bytes record_key(GroupId group);
+// Of a snapshot that is stored under the numbers from this one on.
+Bytes loaded_key(std::uint64_t number);
 
 Bytes stored_key(std::uint64_t number, BytesView key);
 // REQUIRES: the record's range has the key.

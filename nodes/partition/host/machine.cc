@@ -20,7 +20,7 @@ class PartMachine final : public machine::Machine {
   PartMachine(std::shared_ptr<Parts> parts, GroupId group)
       : parts_(std::move(parts)), group_(group) {}
   ~PartMachine() override {
-    if (loaded_ != nullptr) parts_->storage().drop(loaded_->span);
+    if (loaded_ != nullptr) parts_->drop_loaded(*loaded_);
   }
 
   Status open(Yield& /*yield*/) override {
@@ -30,16 +30,27 @@ class PartMachine final : public machine::Machine {
 
   Status load(Yield& yield, LogIndex index, machine::Snapshot& from) override {
     Storage& storage = parts_->storage();
-    // The snapshot is loaded under new numbers, beside the present rows. A crash before end_batch()
-    // leaves the former state whole, and the loaded part as garbage.
+    // The snapshot is loaded under new numbers, beside the present rows. A crash before
+    // keep_loaded() leaves the former state whole, and the loaded part as garbage.
     const std::uint64_t rows = storage.make_number(kImageNumbers);
-    loaded_ = std::make_unique<Loaded>(
-        Loaded{{span_of(rows).from, span_of(rows + kImageNumbers).from}, {}});
-    storage.drop_at_restart(loaded_->span);
+    storage.drop_at_restart(image_span(rows));
     Result<mkv::Record> image = load_image(yield, storage, from, rows);
-    if (!image) return image.error();
-    loaded_->record = std::move(*image);
-    loaded_->record.set_applied(index.value);
+    if (!image) {
+      storage.drop(image_span(rows));
+      return image.error();
+    }
+    loaded_ = std::make_unique<mkv::Record>(std::move(*image));
+    loaded_->set_applied(index.value);
+    return {};
+  }
+
+  bool unpacks() const override { return true; }
+  Status keep_loaded(Yield& /*yield*/, LogIndex /*index*/) override {
+    parts_->keep_loaded(*loaded_);
+    return {};
+  }
+  Status resume_loaded(Yield& /*yield*/, LogIndex index) override {
+    parts_->resume_loaded(group_, index);
     return {};
   }
 
@@ -66,8 +77,7 @@ class PartMachine final : public machine::Machine {
     if (loaded_ != nullptr) {
       if (!parts_->has_group(group_)) return {};
       parts_->world().trace.reached(kImageLoaded);
-      parts_->storage().keep(loaded_->span);
-      part_ = parts_->replace(std::move(std::exchange(loaded_, nullptr)->record));
+      part_ = parts_->replace_by_loaded(std::move(*std::exchange(loaded_, nullptr)));
     }
     mkv::Record& next = batch(yield).record();
     // The index is in the same commit as the rows. Otherwise a restart could apply an entry twice.
@@ -89,15 +99,9 @@ class PartMachine final : public machine::Machine {
   std::uint64_t capture_bytes() const override { return 0; }
 
  private:
-  // A snapshot beside the state, until it takes over.
-  struct Loaded {
-    Span span;
-    mkv::Record record;
-  };
-
   const mkv::Record& record() const {
     if (batch_ != nullptr) return batch_->record();
-    if (loaded_ != nullptr) return loaded_->record;
+    if (loaded_ != nullptr) return *loaded_;
     return part_ == nullptr ? mkv::Record::default_instance() : *part_->record;
   }
 
@@ -113,7 +117,7 @@ class PartMachine final : public machine::Machine {
   std::unique_ptr<Batch> batch_;
   // The size of the batch's commands and answers, which contain all values that it writes.
   std::size_t batch_bytes_ = 0;
-  std::unique_ptr<Loaded> loaded_;
+  std::unique_ptr<mkv::Record> loaded_;  // a snapshot beside the state, until it takes over
 };
 
 }  // namespace

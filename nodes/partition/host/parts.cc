@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "nodes/partition/host/image.h"
 #include "nodes/replica/hosted_groups.h"
 
 namespace plumbline::partition {
@@ -10,39 +11,86 @@ namespace {
 
 GroupId group_of(const mkv::Record& record) { return GroupId(record.state().shape().group()); }
 
+// A partition in memory may have lost writes with etags up to `reserved`. A client may still hold
+// such an etag, and it must not match another value.
+mkv::Record without_lost_etags(mkv::Record record) {
+  mkv::GroupState& state = *record.mutable_state();
+  state.set_timestamp(std::max(state.timestamp(), state.reserved()));
+  return record;
+}
+
+// load_image() gives the rows the first number, and the binlog the next.
+Bytes loaded_key_of(const mkv::Record& record) { return loaded_key(record.binlog() - 1); }
+Span span_of_image(const mkv::Record& record) { return image_span(record.binlog() - 1); }
+
 }  // namespace
 
 Status Parts::open(Yield& yield) {
   if (Status opened = storage_.open(yield); !opened) return opened;
-  return for_pages(yield, *storage_.view(), span_of_space(kRecordSpace),
-                   [this](const state_store::Page& page) {
-                     Status restored;
-                     for (std::size_t i = 0; restored && i < page.size(); ++i)
-                       restored = restore(page[i].second);
-                     return restored;
-                   });
+  const auto each_record = [&](char space, const auto& take) {
+    return for_pages(yield, *storage_.view(), span_of_space(space),
+                     [&](const auto& page) -> Status {
+                       for (const auto& [key, stored] : page) {
+                         mkv::Record record;
+                         if (!record.ParseFromString(stored) || record.version() != kRecordVersion)
+                           return Error{Errc::kInvalid,
+                                        "the state was written by another version of this program"};
+                         take(without_lost_etags(std::move(record)));
+                       }
+                       return {};
+                     });
+  };
+  found_loaded_.clear();
+  const Status found = each_record(
+      kLoadedSpace, [this](mkv::Record record) { found_loaded_.push_back(std::move(record)); });
+  if (!found) return found;
+  return each_record(kRecordSpace, [this](mkv::Record record) { restore(std::move(record)); });
 }
 
-Status Parts::restore(BytesView stored) {
-  const auto record = std::make_shared<mkv::Record>();
-  if (!record->ParseFromArray(stored.data(), static_cast<int>(stored.size())) ||
-      record->version() != kRecordVersion) {
-    return Error{Errc::kInvalid, "the state was written by another version of this program"};
-  }
-  mkv::GroupState& state = *record->mutable_state();
-  // A partition in memory may have lost writes with etags up to `reserved`. A client may still hold
-  // such an etag, and it must not match another value.
-  state.set_timestamp(std::max(state.timestamp(), state.reserved()));
+void Parts::restore(mkv::Record stored) {
+  const auto record = std::make_shared<mkv::Record>(std::move(stored));
   const GroupId group = group_of(*record);
   const Part& part = *(all_[group] = std::make_shared<Part>(Part{.record = record}));
   if (part.has_ended()) {
     node_.hosted()->end(group, ReplicaId(record->ended()));
-    return {};
+    return;
   }
   // The node may have crashed after it stored the record, and before the group had a log.
   if (!record->founders().empty()) start_group(*record, /*campaigns=*/false);
   ports_.on_change(part);
-  return {};
+}
+
+void Parts::keep_loaded(const mkv::Record& record) {
+  mkv::Record stored = record;
+  stored.set_version(kRecordVersion);
+  storage_.keep(span_of_image(record));
+  storage_.stage({{loaded_key_of(record), stored.SerializeAsString()}});
+}
+
+void Parts::drop_loaded(const mkv::Record& record) {
+  storage_.stage({{loaded_key_of(record), std::nullopt}});
+  storage_.drop(span_of_image(record));
+}
+
+void Parts::resume_loaded(GroupId group, LogIndex index) {
+  const std::shared_ptr<Part> own = find(group);
+  if (own != nullptr && own->record->applied() >= index.value) return;
+  const auto found = std::ranges::find_if(found_loaded_, [&](const mkv::Record& one) {
+    return group_of(one) == group && one.applied() == index.value;
+  });
+  if (found == found_loaded_.end()) return;
+  replace_by_loaded(std::move(*found));
+  found_loaded_.erase(found);
+}
+
+std::shared_ptr<Part> Parts::replace_by_loaded(mkv::Record record) {
+  storage_.keep(span_of_image(record));
+  storage_.stage({{loaded_key_of(record), std::nullopt}});
+  return replace(std::move(record));
+}
+
+void Parts::drop_unused_snapshots() {
+  for (const mkv::Record& record : std::exchange(found_loaded_, {})) drop_loaded(record);
 }
 
 std::shared_ptr<Part> Parts::find(GroupId group) const {

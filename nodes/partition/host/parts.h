@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "nodes/partition/host/signal.h"
 #include "nodes/partition/host/storage.h"
@@ -76,6 +77,15 @@ class Parts {
   void update(Part& part, mkv::Record record);
   // Drops what the node has of the group, and continues with a record that was received.
   std::shared_ptr<Part> replace(mkv::Record record);
+  // A snapshot that is loaded beside the rows of its group. After keep_loaded(), a start finds its
+  // record, until it is given to one of the next two.
+  void keep_loaded(const mkv::Record& record);
+  std::shared_ptr<Part> replace_by_loaded(mkv::Record record);
+  void drop_loaded(const mkv::Record& record);
+  // At a start: continues with the snapshot that was kept for this entry, if there is one.
+  void resume_loaded(GroupId group, LogIndex index);
+  // After all groups have done that.
+  void drop_unused_snapshots();
   // Ends the running replica, if there is one. Its rows stay until erase_ended().
   void end(GroupId group);
   // The same for good, when another group has taken over the rows and binlogs.
@@ -90,7 +100,7 @@ class Parts {
   bool leads(GroupId group) const;
 
  private:
-  Status restore(BytesView stored);
+  void restore(mkv::Record stored);
   void start_group(const mkv::Record& record, bool campaigns);
   void end(GroupId group, ReplicaId up_to);
   void drop_data(const mkv::Record& record);
@@ -100,6 +110,7 @@ class Parts {
   Storage storage_;
   Ports ports_;
   std::map<GroupId, std::shared_ptr<Part>> all_;
+  std::vector<mkv::Record> found_loaded_;  // at the start
 };
 
 }  // namespace plumbline::partition

@@ -27,6 +27,7 @@ class Storage {
   Status flush(Yield& yield);
   void free_space(const std::function<bool()>& is_wanted) { store_->free_space(is_wanted); }
   std::uint64_t flush_bytes() const { return store_->flush_bytes(); }
+  std::uint64_t bytes() const { return store_->bytes(); }
 
   // The first of `count` consecutive ones under which nothing is stored.
   std::uint64_t make_number(std::uint64_t count = 1);

@@ -164,6 +164,7 @@ void Board::shift(const Piece& piece, Host* from, Host& to) {
   if (from != nullptr) from->load -= piece.weight;
   to.load += piece.weight;
   to.free_bytes -= std::min(to.free_bytes, bytes_to_copy(piece));
+  to.room -= std::min(to.room, bytes_to_copy(piece));
   ++to.copies;
   if (piece.leader != nullptr) ++piece.leader->copies;
 }

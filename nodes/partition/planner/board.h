@@ -65,6 +65,7 @@ class Board {
   // After `plumbd recover`, the registry may lack a split, and would give its numbers again.
   bool has_unlisted_group() const { return survey.last_group > registry_.state().last_group(); }
   bool has_room(const Host& host, const Piece& piece) const;
+  std::uint64_t bytes_to_copy(const Piece& piece) const;
   // Differences of load up to this one are not worth a move.
   std::uint64_t margin() const { return mean_load / 20; }
   // If a limit is reached, both note that in the plan, and return false.
@@ -92,7 +93,6 @@ class Board {
   void add_open_job(const mkv::Job& job);
   void describe_hosts();
   Host& host_of(const mkv::Replica& replica);
-  std::uint64_t bytes_to_copy(const Piece& piece) const;
   void shift(const Piece& piece, Host* from, Host& to);
   void sort_takers();
 

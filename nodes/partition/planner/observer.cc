@@ -34,6 +34,7 @@ void Observer::take(Instant now, const placement::Registry& registry,
     node.report.health = Health::kUp;
     node.report.zone = replies[i].zone();
     node.report.free_bytes = replies[i].free_bytes();
+    node.report.room = replies[i].room();
     for (const mkv::Led& led : replies[i].led()) take_group(now, number, led);
   }
   std::erase_if(groups_, [&](const auto& one) { return !registry.has(GroupId(one.first)); });

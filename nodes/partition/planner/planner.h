@@ -24,6 +24,7 @@ struct NodeReport {
   Health health = Health::kUp;
   std::uint64_t free_bytes = UINT64_MAX;
   std::int64_t credit_bytes = INT64_MAX;  // a move may begin while this is positive
+  std::uint64_t room = 0;                 // it can take so much if it uses its reserve
 };
 
 struct GroupReport {

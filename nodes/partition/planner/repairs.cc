@@ -62,10 +62,13 @@ std::optional<Repair> find_repair(const Board& board, Piece& piece, std::size_t 
 }
 
 // A missing copy is worse than a tight disk. So where no node has the usual reserve, it is enough
-// that the node could hold the whole store several times.
+// that the node could hold the whole store several times. A partition that has never had all its
+// copies, as after a restore, takes whatever space there is.
 bool can_take(const Board& board, const Repair& repair, const Host& host, bool is_last_resort) {
   if (host.health != Health::kUp || host.is_draining || repair.piece->is_on(&host)) return false;
   if (!is_last_resort) return board.has_room(host, *repair.piece);
+  if (repair.reason == Reason::kGrow && host.room >= board.bytes_to_copy(*repair.piece))
+    return true;
   return repair.reason <= Reason::kGrow && host.free_bytes >= kSmallReserveBytes + 4 * board.bytes;
 }
 

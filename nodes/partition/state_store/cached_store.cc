@@ -71,6 +71,7 @@ class CachedStore final : public StateStore {
   }
 
   std::uint64_t flush_bytes() const override { return durable_->flush_bytes(); }
+  std::uint64_t bytes() const override { return durable_->bytes(); }
   void free_space(const std::function<bool()>& is_wanted) override {
     durable_->free_space(is_wanted);
   }

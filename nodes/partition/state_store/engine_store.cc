@@ -102,6 +102,8 @@ class EngineStore final : public StateStore {
     return std::max(2 * options_.flush_bytes, engine_ ? engine_->compaction_bytes() : 0);
   }
 
+  std::uint64_t bytes() const override { return engine_ ? engine_->bytes() : 0; }
+
   void free_space(const std::function<bool()>& is_wanted) override {
     if (!is_wanted() || std::exchange(is_rewriting_, true)) return;
     world_.tasks.spawn("rewrite tables", [this, is_wanted](Yield& yield) {

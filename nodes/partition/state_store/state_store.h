@@ -57,6 +57,8 @@ class StateStore {
   virtual Status flush(Yield& yield) = 0;
   // The disk space that flush() may need.
   virtual std::uint64_t flush_bytes() const = 0;
+  // About the disk space that it takes.
+  virtual std::uint64_t bytes() const { return flush_bytes(); }
   // Frees the space of erased keys in the background, as long as `is_wanted` returns true.
   virtual void free_space(const std::function<bool()>& /*is_wanted*/) {}
 };

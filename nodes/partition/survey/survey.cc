@@ -1,5 +1,6 @@
 #include "nodes/partition/survey/survey.h"
 
+#include <algorithm>
 #include <memory>
 
 #include "nodes/partition/host/registry_machine.h"
@@ -39,7 +40,18 @@ Status survey_parts(Yield& yield, World& world, salvage::Survey& survey, bool is
     group.applied = LogIndex(record.applied());
     group.name = label_of(record.state().shape());
   }
-  return {};
+  // As at a start: a received snapshot counts if the log begins after it.
+  return for_pages(yield, *view, span_of_space(kLoadedSpace), [&](const state_store::Page& page) {
+    for (const auto& [key, bytes] : page) {
+      mkv::Record record;
+      if (!record.ParseFromString(bytes)) continue;
+      const auto group = survey.groups.find(GroupId(record.state().shape().group()));
+      const LogIndex index(record.applied());
+      if (group != survey.groups.end() && group->second.log.base.index == index)
+        group->second.applied = std::max(group->second.state(), index);
+    }
+    return Status();
+  });
 }
 
 // By the registry as a recovered store will have it.

@@ -40,6 +40,8 @@ struct Past {
   bool is_inherited = false;
   std::uint32_t starts = 0;
   std::vector<Start> recent = {};  // the last of these starts, oldest first
+  // With kForgetful: a leader has let the node give up its data, which it deletes.
+  bool gives_up = false;
 
   void add_start(std::uint32_t token, std::uint64_t synced);
   raft::Start latest() const;

@@ -1,11 +1,14 @@
 #include "scenarios/stores/etcd/compared_cluster.h"
 
+#include <algorithm>
 #include <cstring>
+#include <string>
 #include <utility>
 
 #include "nodes/etcd/node.h"
 #include "nodes/etcd/state/engine_backend.h"
 #include "nodes/etcd/state/machine.h"
+#include "nodes/storage/states.h"
 #include "scenarios/stores/etcd/workloads/snapshots_workload.h"
 #include "scenarios/stores/etcd/workloads/workloads.h"
 #include "scenarios/stores/raft/replica_of.h"
@@ -31,6 +34,13 @@ void forge_lease(World& world) {
   world.trace.reached(kForged);
 }
 
+// Only a start knows from the log whether such a state counts.
+bool has_loaded_state(const sim::DiskState& disk) {
+  return std::ranges::any_of(disk.names(), [](const auto& one) {
+    return one.first.ends_with(std::string("/") + storage::kLoaded);
+  });
+}
+
 std::uint64_t snapshots_installed(const sim::Simulation& simulation) {
   for (const trace::Probe* const probe : trace::Probe::all()) {
     if (std::strcmp(probe->name(), "raft.snapshot_installed") == 0)
@@ -49,7 +59,8 @@ etcd::MaintenanceOptions maintenance_of(const Scenario& scenario) {
 std::unique_ptr<Node> ComparedCluster::make_node(World& world) {
   const bool is_late = now() >= TrueTime() + milliseconds(scenario().duration_ms / 2);
   const bool may_forge = scenario().option("forgery") != 0 && scenario().option("engine") != 0;
-  if (may_forge && is_late && world.self == kForgedNode && !is_forged_) {
+  if (may_forge && is_late && world.self == kForgedNode && !is_forged_ &&
+      !has_loaded_state(simulation().disk(kForgedNode))) {
     // The limit of a fault is for the node, and not for the forger.
     const bool is_limited = has_limited_disk(kForgedNode);
     if (is_limited) simulation().set_disk_capacity(kForgedNode, UINT64_MAX);

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/partition/host/image.h"
 #include "nodes/partition/host/storage.h"
 
 namespace plumbline::scenarios {
@@ -143,6 +144,7 @@ class WatchedStore final : public state_store::StateStore {
   }
 
   std::uint64_t flush_bytes() const override { return store_->flush_bytes(); }
+  std::uint64_t bytes() const override { return store_->bytes(); }
   void free_space(const std::function<bool()>& is_wanted) override {
     store_->free_space(is_wanted);
   }
@@ -169,6 +171,12 @@ void StoreMirror::check() const {
                           reference::group_name(record.state().shape()) + " after entry " +
                           std::to_string(record.applied()));
   }
+  for_each_in(*this, partition::span_of_space(partition::kLoadedSpace),
+              [&](const Bytes& /*key*/, const Bytes& stored) {
+                mkv::Record loaded;
+                if (!loaded.ParseFromString(stored)) fail(kStoredRows, "has a damaged snapshot");
+                used.push_back(partition::image_span(loaded.binlog() - 1));
+              });
   std::vector<partition::Span> garbage;
   for_each_in(*this, partition::span_of_space(partition::kGarbageSpace),
               [&](const Bytes& key, const Bytes& to) {
@@ -189,6 +197,8 @@ void StoreMirror::check() const {
 bool StoreMirror::has_garbage() const {
   // The note of an erased span stays until the next commit.
   bool found = false;
+  for_each_in(*this, partition::span_of_space(partition::kLoadedSpace),
+              [&](BytesView /*key*/, const Bytes& /*stored*/) { found = true; });
   for_each_in(*this, partition::span_of_space(partition::kGarbageSpace),
               [&](BytesView key, const Bytes& to) {
                 found |= content.lower_bound(Bytes(key.substr(1))) != content.lower_bound(to);

@@ -78,6 +78,7 @@ class MirroredStorage final : public ring::Storage {
   std::string abandoned() const override { return storage_->abandoned(); }
   bool is_durable() const override { return storage_->is_durable(); }
   bool is_full() const override { return storage_->is_full(); }
+  bool has_space_for_copies() const override { return storage_->has_space_for_copies(); }
   Status make_space(Yield& yield) override { return storage_->make_space(yield); }
 
  private:

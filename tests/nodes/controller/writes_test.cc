@@ -256,7 +256,7 @@ TEST_F(ControllerWrites, AreRefusedWhileTheDiskIsFull) {
   EXPECT_EQ(get("/v1/stats/a")["keys"], get("/v1/kv/a/keys")["keys"].size());
 }
 
-TEST_F(ControllerWrites, DropOneStepOfTheHistoryForAFollowerThatStoresNothing) {
+TEST_F(ControllerWrites, DropNoHistoryForOneFullFollower) {
   const NodeId follower = std::exchange(server_, leader());
   simulation().set_disk_faults(follower, {.full = true});
   for (int revision = 1; revision <= 12; ++revision) put("a/k", Bytes(500'000, 'v'));
@@ -264,8 +264,7 @@ TEST_F(ControllerWrites, DropOneStepOfTheHistoryForAFollowerThatStoresNothing) {
   EXPECT_EQ(status("GET /v1/kv/a/k?revision=1"), 200);
   EXPECT_EQ(status("DELETE /v1/kv/a/k"), 204);
   pass(seconds(3));
-  EXPECT_EQ(status("GET /v1/kv/a/k?revision=1"), 410);
-  EXPECT_EQ(status("GET /v1/kv/a/k?revision=8"), 200);
+  EXPECT_EQ(status("GET /v1/kv/a/k?revision=1"), 200);
 }
 
 // R-plum-55

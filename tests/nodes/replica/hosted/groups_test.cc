@@ -134,12 +134,18 @@ TEST(HostedGroups, EntriesForASilentFollowerStayWithinTheLimitOfTheNode) {
   EXPECT_GT(stores.endings[Ended::kOverloaded], 30);
 }
 
+// One seed accepts between 130 and 190 writes.
 TEST(HostedGroups, FullDiskIsFreedWithoutHelp) {
-  Stores stores({.options = {.disk = {.capacity_bytes = 300 << 10}}});
-  write_much(stores, {kGroup}, 400);
-  EXPECT_GT(stores.endings[Ended::kNoSpace], 0);
-  EXPECT_GT(stores.endings[Ended::kDone], 150);
-  EXPECT_TRUE(stores.settle()) << stores.describe();
+  constexpr int kSeeds = 12;
+  int done = 0;
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    Stores stores({.options = {.seed = seed, .disk = {.capacity_bytes = 300 << 10}}});
+    write_much(stores, {kGroup}, 400);
+    EXPECT_GT(stores.endings[Ended::kNoSpace], 0);
+    EXPECT_TRUE(stores.settle()) << stores.describe();
+    done += stores.endings[Ended::kDone];
+  }
+  EXPECT_GT(done, 150 * kSeeds);
 }
 
 TEST(HostedGroups, NodeThatWindsDownLeadsNothing) {

@@ -37,6 +37,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Syncs of the log at {{ $labels.instance }} take over 500 ms."
+      - alert: DiskFull
+        expr: plumbline_log_disk_full > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no space for new data. Delete keys, or add space."
       - alert: DiskNearlyFull
         expr: plumbline_disk_free_bytes < 0.05 * plumbline_disk_size_bytes
         for: 10m

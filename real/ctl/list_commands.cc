@@ -52,6 +52,7 @@ Json status_json(const Member& member, const Cluster& cluster) {
   // A member that has not replayed its log reports no state.
   if (status.applied() != 0) object["revision"] = status.revision();
   object["disk"] = disk_of(status);
+  if (status.space_wanted() != 0) object["space_wanted"] = status.space_wanted();
   object["log_bytes"] = status.log_bytes();
   if (status.group_identity() != 0) object["store"] = hex16(status.group_identity());
   if (!status.damage().empty()) object["damage"] = status.damage();
@@ -105,7 +106,7 @@ std::optional<std::string> why_down(const Store& store, const Cluster& cluster) 
   for (const Member& member : cluster.members) {
     if (member.node == cluster.leader && member.status)
       return ask_readiness(store.session, {*real::parse_address(member.server)},
-                           "exclude=disk_space");
+                           "exclude=disk_space&include=quota");
   }
   return std::nullopt;
 }
@@ -119,7 +120,10 @@ std::string remarks(const Cluster& cluster) {
     if (!member.status->damage().empty()) {
       text += node + " has a damaged disk: " + member.status->damage() + "\n";
     }
-    if (member.status->disk_full()) {
+    if (const std::uint64_t wanted = member.status->space_wanted(); wanted != 0) {
+      text += node + " cannot catch up: the leader's snapshot needs " + size_text(wanted) +
+              " of free space; delete keys, or give it a larger volume\n";
+    } else if (member.status->disk_full()) {
       text +=
           node +
           (member.lag.value_or(0) == 0

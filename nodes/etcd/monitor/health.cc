@@ -42,9 +42,11 @@ std::vector<service::Check> state_checks(replica::Group& group) {
         machine_of(group).show(yield, [](const mvcc::Store&, const mvcc::Backend&) {});
     return read ? service::Problem() : because(why::kDiskFailed, read.error().message());
   };
-  return {{.name = "data_corruption", .run = alarm(etcdserverpb::CORRUPT)},
-          {.name = "serializable_read", .run = read_here, .probe = service::Probe::kLive},
-          {.name = "quota", .run = alarm(etcdserverpb::NOSPACE), .is_quiet = true}};
+  return {
+      {.name = "data_corruption", .run = alarm(etcdserverpb::CORRUPT)},
+      {.name = "serializable_read", .run = read_here, .probe = service::Probe::kLive},
+      // As in etcd, the member stays ready, because only a client can end the alarm.
+      {.name = "quota", .run = alarm(etcdserverpb::NOSPACE), .is_quiet = true, .is_apart = true}};
 }
 
 void add_health_route(http1::Server& http, replica::Group& group, const service::Probes& probes) {

@@ -33,13 +33,10 @@ void report_counts(const LiveState::Counts& counts, MetricsText& text) {
 
 std::shared_ptr<service::RaftFront> make_front(World& world, replica::Group& group,
                                                const Options& options) {
-  service::FrontOptions front{.http = http_limits_for(options.requests),
-                              .grpc = {.limits = options.connections},
-                              .health = service::ServerHealth::kAlwaysServing,
-                              .checks = state_checks(group)};
-  // As in etcd, whose /readyz is the startup probe of kubeadm. A restart would not end the alarm.
-  for (service::Check& check : front.checks)
-    check.is_apart = check.name == "quota" && !options.members.named.empty();
+  const service::FrontOptions front{.http = http_limits_for(options.requests),
+                                    .grpc = {.limits = options.connections},
+                                    .health = service::ServerHealth::kAlwaysServing,
+                                    .checks = state_checks(group)};
   return std::make_shared<service::RaftFront>(world, group, front, kErrorPrefix);
 }
 

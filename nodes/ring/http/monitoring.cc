@@ -75,7 +75,8 @@ void add_monitoring(service::Front& front, World& world, const Node& node) {
       {"quorum", [&world, &node](Yield& yield) { return check_quorum(yield, world, node); }});
   front.probes().add({.name = "disk_space",
                       .run = [&node](Yield&) { return check_disks(node); },
-                      .is_quiet = true});
+                      .is_quiet = true,
+                      .is_apart = true});
   front.add_metrics([&node](service::MetricsText& text) {
     text.gauge("plumbline_log_disk_full", "1 if writes are refused for lack of space.")
         .add(node.local().is_full());

@@ -63,7 +63,8 @@ http1::Response Probes::list(Yield& yield, const http1::Request& request,
   std::string lines;
   bool has_failed = false;
   for (const Check& check : checks_) {
-    if (!is_chosen(check) || query_has(request, "exclude", check.name)) continue;
+    const bool is_included = check.is_apart && query_has(request, "include", check.name);
+    if (!(is_chosen(check) || is_included) || query_has(request, "exclude", check.name)) continue;
     if (const Problem problem = check.run(yield)) {
       has_failed = true;
       lines += "[-]" + check.name + kFailed + *problem + "\n";

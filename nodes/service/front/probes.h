@@ -20,7 +20,7 @@ Problem problem_because(Why why, const std::string& text);
 
 enum class Probe : std::uint8_t {
   kLive,   // a restart may help a node that fails it
-  kReady,  // the node can serve writes; it includes the checks of kLive
+  kReady,  // the node can serve requests; it includes the checks of kLive
 };
 
 struct Check {
@@ -29,7 +29,7 @@ struct Check {
   Probe probe = Probe::kReady;
   // An answer lists it only when it fails.
   bool is_quiet = false;
-  // Only its own path runs it.
+  // Only its own path runs it, and a query that names it with `include`.
   bool is_apart = false;
 };
 

@@ -64,7 +64,8 @@ void add_raft_checks(Probes& probes, World& world, replica::Group& group,
   const auto commit = [&world, &group](Yield& yield) { return check_commit(yield, world, group); };
   probes.add({.name = "linearizable_read", .run = read});
   probes.add({.name = "non_learner", .run = voter});
-  probes.add({.name = "disk_space", .run = space, .is_quiet = true});
+  // A full node stays ready, so that clients reach it for reads, and for the deletes that cure it.
+  probes.add({.name = "disk_space", .run = space, .is_quiet = true, .is_apart = true});
   probes.add({.name = "commit", .run = commit, .is_quiet = true});
 }
 

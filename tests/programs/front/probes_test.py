@@ -211,13 +211,14 @@ class Mvcc(EachProcess, unittest.TestCase):
         self.check_version(json.loads(get(self.node.address, "/version")[1]))
         self.assertNotIn(" info ", self.node.log())
 
-    def test_a_member_with_an_alarm_is_not_ready(self):
+    def test_a_member_at_its_quota_stays_ready_and_shows_the_alarm(self):
         self.start()
         self.await_ready()
         alarm = {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": 1}
         until(lambda: ask_http(self.node.address, "POST", "/v3/maintenance/alarm", alarm)[0] == 200)
         self.assertIn("[-]quota failed: alarm activated: NOSPACE",
-                      get(self.node.address, "/readyz")[1])
+                      get(self.node.address, "/readyz?include=quota")[1])
+        await_status(self.node.address, "/readyz", 200)
         await_status(self.node.address, "/readyz?exclude=quota", 200)
 
 

@@ -22,6 +22,7 @@ SIZE, IN_USE = "etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_u
 FAILURES = "etcd_network_peer_sent_failures_total"
 ALERTS = {
     "bad disk": "MvccSlowCalls MvccSlowLog MvccVerySlowLog MvccSlowTables SlowDisk DiskNearlyFull",
+    "full disk": "DiskFull",
     "paused peer": "MvccSlowPeer",
     "elections": "MvccManyElections ManyElections",
     "lost majority": "MvccMemberUnreachable MvccMajorityDown MvccNoLeader NodeDown NoLeader",
@@ -108,6 +109,14 @@ class Alerts(unittest.TestCase):
             before = total(cluster[1], name)
             cluster.spawn("curl", "-sd{}", f"http://{store.address}/v3/maintenance/defragment")
             until(lambda: total(cluster[1], name) > before + 1)
+
+    def test_a_full_disk(self):
+        cluster = self.start(kind="map")
+        cluster.kill()
+        (cluster.path / "full-disk").touch()
+        cluster.start(variables={"LD_PRELOAD": given.bad_disk})
+        with self.expect_alerts(cluster, "full disk"):
+            until(lambda: total(cluster[1], "plumbline_log_disk_full"))
 
     def test_a_certificate_that_expires_soon(self):
         cluster = self.enterContext(Cluster("map", members=(1,)))

@@ -1,5 +1,6 @@
 // For LD_PRELOAD: while the working directory has a file `bad-disk`, each sync of data takes 1.1 s
-// more, and the volume seems 99 % full. Otherwise it seems empty.
+// more, and the volume seems 99 % full. With a file `full-disk`, it seems to have no space.
+// Otherwise it seems empty.
 
 #include <dlfcn.h>
 #include <sys/statvfs.h>
@@ -22,5 +23,6 @@ extern "C" int statvfs(const char* path, struct statvfs* volume) noexcept {
   static auto* const real = reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, "statvfs"));
   const int result = real(path, volume);
   if (result == 0) volume->f_bavail = volume->f_blocks / (is_bad() ? 100 : 1);
+  if (result == 0 && ::access("full-disk", F_OK) == 0) volume->f_bavail = 0;
   return result;
 }

@@ -121,7 +121,7 @@ Json members_in(const Reports& reports) {
 std::optional<std::string> why_down(Session& session, const Reports& reports, bool has_just_died) {
   // A node counts the others as reachable for some time after their last message.
   if (has_just_died) session.pause(kNoticedWithin);
-  return ask_readiness(session, reports.answering);
+  return ask_readiness(session, reports.answering, "include=disk_space");
 }
 
 }  // namespace

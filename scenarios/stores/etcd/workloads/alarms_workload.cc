@@ -120,9 +120,10 @@ class AlarmsClient : public JudgingLoop {
              "lists the wrong alarms for " + pb::AlarmType_Name(type));
     const std::string name = pb::AlarmType_Name(held_->first);
     const std::string other = held_->first == pb::NOSPACE ? "CORRUPT" : "NOSPACE";
-    const http1::Request probe{.method = "GET",
-                               .path = one_in(2) ? "/health" : "/readyz",
-                               .query = one_in(2) ? "serializable=true" : "exclude=" + other};
+    const http1::Request probe{
+        .method = "GET",
+        .path = one_in(2) ? "/health" : "/readyz",
+        .query = one_in(2) ? "serializable=true&include=quota" : "include=quota&exclude=" + other};
     expect_repeatedly(yield, kAlarms, "does not show " + name + " in Status or " + probe.path, [&] {
       if (!send(yield, pb::AlarmRequest::GET, {})) return true;
       const auto status =

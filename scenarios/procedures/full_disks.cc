@@ -95,11 +95,16 @@ class FullDisks {
       : yield_(yield), context_(context), console_(console) {}
 
   void run() {
-    const std::uint64_t spread = draw(3) == 0 ? 1 : small_bytes_ >> draw(5);
+    const bool are_equal = draw(3) == 0;
+    const std::uint64_t spread = are_equal ? 1 : small_bytes_ >> draw(5);
     for (const Machine& one : site_.machines) resize(one, small_bytes_ + draw(spread));
     hands_.deploy(static_cast<std::size_t>(context_.scenario.cluster.nodes.low), false);
     if (!Advisee(console_, hands_).settle()) return;
     fill();
+    // Whatever the store has accepted can be rebuilt on a volume of the same size.
+    if (are_equal) {
+      for (Machine* const one : site_.in_service()) start_empty(*one, small_bytes_);
+    }
     switch (draw(3)) {
       case 0: delete_ballast(); break;
       case 1: replace_disks(); break;
@@ -107,7 +112,7 @@ class FullDisks {
     }
     for (const Machine* const one : site_.in_service())
       expect(one->clients.host + " is not ready", [&] {
-        return succeeds(call(*one), {"GET", "/readyz"});
+        return succeeds(call(*one), {"GET", "/readyz", "include=disk_space"});
       });
     expect("it takes no write", [this] { return write(next_ballast()); });
     Advisee(console_, hands_).settle();
@@ -188,9 +193,10 @@ class FullDisks {
   void delete_ballast() {
     for (std::uint64_t n = 0; n <= written_; ++n)
       expect("it refuses to delete " + key_of(n), [&] { return write({key_of(n)}); });
-    // The others have gone on without the smallest node, which may have used up its reserve.
+    // A controller drops history only until a majority has space, so a smaller volume stays full.
     const std::vector<Machine*> all = smallest_first();
-    if (capacity_.at(all[0]->id) < capacity_.at(all[1]->id))
+    if (std::string_view(site_.kind.name) == "controller" &&
+        capacity_.at(all[0]->id) < capacity_.at(all[1]->id))
       resize(*all[0], kLargeDiskFactor * small_bytes_);
     if (std::string_view(site_.kind.name) != "mvcc") return;
     for (const Machine* const one : site_.in_service())
@@ -206,8 +212,8 @@ class FullDisks {
     site_.start(machine);
     expect(machine.clients.host + " gets no copy on its new disk", [&] {
       const Overview overview = console_.status();
-      return succeeds(call(machine), {"GET", "/readyz", "exclude=disk_space"}) &&
-             overview.diagnosis.findings.empty() && !overview.is_changing;
+      return succeeds(call(machine), {"GET", "/readyz"}) && overview.diagnosis.findings.empty() &&
+             !overview.is_changing;
     });
   }
 

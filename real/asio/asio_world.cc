@@ -22,6 +22,7 @@ namespace {
 
 // A peer calls again within a second.
 constexpr Duration kFailedHandshakeCounts = seconds(3);
+constexpr Duration kCheckDirectoryEvery = milliseconds(250);
 
 std::uint64_t seed_of_system() {
   std::uint64_t seed = 0;
@@ -54,6 +55,7 @@ struct AsioWorld::Parts {
   AsioRandom random;
   std::unique_ptr<AsioTransport> transport;
   std::unique_ptr<Disk> disk;
+  AsioDisk* directory = nullptr;  // the same, unless the world has none
   AsioWorkers workers;  // ends first: its threads use the others
   std::unique_ptr<fiber::StackPool> own_stacks;
   std::optional<World> world;
@@ -62,6 +64,7 @@ struct AsioWorld::Parts {
   std::optional<Instant> handshake_failed_at;
 
   Status open_ports(trace::Sink& trace);
+  void watch_directory(Yield& yield);
   void ended(AsioTasks::End how, const std::string& reason);
 };
 
@@ -101,6 +104,7 @@ Status AsioWorld::Parts::open_ports(trace::Sink& trace) {
   } else {
     auto root = AsioDisk::open_root(options.directory, life);
     if (!root) return root.error();
+    directory = root->get();
     disk = std::move(*root);
   }
   world.emplace(World{options.self, options.incarnation, clock, tasks, *transport, streams, *disk,
@@ -109,6 +113,17 @@ Status AsioWorld::Parts::open_ports(trace::Sink& trace) {
   tls_world.emplace(World{options.self, options.incarnation, clock, tasks, *transport, tls_streams,
                           *disk, random, workers, trace, world->memory});
   return {};
+}
+
+// Open files outlive their names. A node that went on would acknowledge writes that its next start
+// does not find.
+void AsioWorld::Parts::watch_directory(Yield& yield) {
+  do {
+    tasks.sleep_until(yield, clock.now() + kCheckDirectoryEvery);
+  } while (!directory->has_lost_root(yield));
+  tasks.halt("its directory " + options.directory +
+             " was removed or replaced; put it back, or start the node on an empty one so that the "
+             "others rebuild it");
 }
 
 // A halted node no longer answers its peers; a connection that stayed open would look like a slow
@@ -145,6 +160,8 @@ void AsioWorld::start(Factory factory) {
   PLUMB_ASSERT(parts_->node == nullptr);
   PLUMB_ASSERT(!parts_->life->scheduler().in_fiber());
   parts_->node = factory(*parts_->world);
+  if (parts_->directory == nullptr) return;
+  parts_->tasks.spawn("directory", [this](Yield& yield) { parts_->watch_directory(yield); });
 }
 
 Node* AsioWorld::node() { return parts_->node.get(); }

@@ -72,6 +72,7 @@ class AsioWorld {
   // A listener that is not for clients, and never gets the connections of other nodes. With
   // `has_tls` it is encrypted as those for clients are.
   Result<std::unique_ptr<Listener>> listen_aside(const Address& address, bool has_tls);
+  // From now on, the node halts if its directory is removed or replaced.
   void start(Factory factory);
   // The node that start() made; none before, nor after stop().
   Node* node();

@@ -76,7 +76,8 @@ class AsioFile : public File {
   }
   Status sync(Yield& yield) override {
     if (is_log(yield)) return calls_->sync_log(yield, file_, std::exchange(unsynced_bytes_, 0));
-    return calls_->sync(yield, [file = file_] { return sync_data(*file); });
+    return calls_->sync(
+        yield, [file = file_, written = calls_->written()] { return written->sync(*file); });
   }
   Status allocate(Yield& yield, std::uint64_t size) override {
     is_allocated_ = true;
@@ -120,7 +121,36 @@ Result<std::vector<std::string>> names_in(DIR* directory, std::string_view path)
   return names;
 }
 
+std::pair<std::uint64_t, std::uint64_t> identity_of(const struct stat& status) {
+  return {status.st_dev, status.st_ino};
+}
+
 }  // namespace
+
+// Some file systems count no links.
+void WrittenFiles::add(const Descriptor& file) {
+  struct stat status {};
+  if (::fstat(file.number(), &status) != 0 || status.st_nlink == 0) return;
+  const std::lock_guard lock(mutex_);
+  files_.insert(identity_of(status));
+}
+
+void WrittenFiles::forget(const Descriptor& root, const std::string& name) {
+  struct stat status {};
+  if (::fstatat(root.number(), name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) return;
+  const std::lock_guard lock(mutex_);
+  files_.erase(identity_of(status));
+}
+
+Status WrittenFiles::sync(const Descriptor& file) {
+  if (Status synced = sync_data(file); !synced) return synced;
+  struct stat status {};
+  if (::fstat(file.number(), &status) != 0 || status.st_nlink != 0) return {};
+  const std::lock_guard lock(mutex_);
+  if (!files_.contains(identity_of(status))) return {};
+  return Error{Errc::kIo, "sync " + file.name() + ": another program has removed this file",
+               /*by_system=*/true};
+}
 
 Status DiskCalls::sync(Yield& yield, UniqueFunction<Status()> sync) {
   if (!alive()) return Errc::kCrashed;
@@ -150,9 +180,9 @@ Status DiskCalls::sync_log(Yield& yield, const std::shared_ptr<Descriptor>& file
   // A leader's messages leave first, so that its followers sync at the same time.
   if (is_on_loop) give_way(yield);
   const auto time = std::make_shared<std::chrono::nanoseconds>();
-  Status done = sync(is_on_loop ? Yield::never() : yield, [file, time] {
+  Status done = sync(is_on_loop ? Yield::never() : yield, [file, time, written = written_] {
     const auto begun = std::chrono::steady_clock::now();
-    Status synced = sync_data(*file);
+    Status synced = written->sync(*file);
     *time = std::chrono::steady_clock::now() - begun;
     return synced;
   });
@@ -169,7 +199,23 @@ Result<std::unique_ptr<AsioDisk>> AsioDisk::open_root(const std::string& directo
   const int number = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (number < 0) return disk_error("open " + directory, errno);
   auto root = std::make_shared<Descriptor>(number, directory);
-  return std::unique_ptr<AsioDisk>(new AsioDisk(std::move(root), std::move(life)));
+  std::unique_ptr<AsioDisk> disk(new AsioDisk(std::move(root), std::move(life)));
+  if (directory.starts_with('/')) return disk;
+  const int start = ::open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
+  if (start < 0) return disk_error("open the working directory", errno);
+  disk->start_ = std::make_unique<Descriptor>(start, ".");
+  return disk;
+}
+
+bool AsioDisk::has_lost_root(Yield& yield) {
+  const auto is_lost = calls_->run(yield, [&]() -> Result<bool> {
+    struct stat named {};
+    struct stat own {};
+    if (::fstatat(start_ ? start_->number() : AT_FDCWD, root_->name().c_str(), &named, 0) != 0)
+      return errno == ENOENT || errno == ENOTDIR;
+    return ::fstat(root_->number(), &own) == 0 && identity_of(own) != identity_of(named);
+  });
+  return is_lost && *is_lost;
 }
 
 Result<std::unique_ptr<File>> AsioDisk::open(Yield& yield, std::string_view path, OpenMode mode) {
@@ -183,6 +229,7 @@ Result<std::unique_ptr<File>> AsioDisk::open(Yield& yield, std::string_view path
     struct stat status;
     if (::fstat(number, &status) != 0) return disk_error("stat " + *name, errno);
     if (!S_ISREG(status.st_mode)) return Error{Errc::kInvalid, "open " + *name + ": not a file"};
+    if (mode != OpenMode::kRead) calls_->written()->add(*file);
     return std::unique_ptr<File>(std::make_unique<AsioFile>(std::move(file), calls_));
   });
 }
@@ -197,6 +244,7 @@ Status AsioDisk::remove(Yield& yield, std::string_view path) {
   return calls_->run(yield, [&]() -> Status {
     const auto name = confined(path);
     if (!name) return name.error();
+    calls_->written()->forget(*root_, *name);
     if (::unlinkat(root_->number(), name->c_str(), 0) == 0) return {};
     if (errno != EISDIR) return disk_error("remove " + *name, errno);
     if (::unlinkat(root_->number(), name->c_str(), AT_REMOVEDIR) == 0) return {};
@@ -210,6 +258,7 @@ Status AsioDisk::rename(Yield& yield, std::string_view from, std::string_view to
     if (!source) return source.error();
     const auto target = confined(to);
     if (!target) return target.error();
+    calls_->written()->forget(*root_, *target);
     if (::renameat(root_->number(), source->c_str(), root_->number(), target->c_str()) == 0) {
       return {};
     }

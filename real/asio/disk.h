@@ -1,7 +1,11 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <mutex>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "nodes/world/disk.h"
 #include "real/asio/life.h"
@@ -11,12 +15,29 @@
 
 namespace plumbline::real {
 
+// The files that a disk has opened for writing, and has not removed itself. If another program
+// removes one, the kernel still writes and syncs it, but no later start finds the data.
+// May be used from any thread.
+class WrittenFiles {
+ public:
+  void add(const Descriptor& file);
+  // Call it before the name is removed or replaced.
+  void forget(const Descriptor& root, const std::string& name);
+  // As sync_data(). Errors: also kIo if another program has removed the file.
+  Status sync(const Descriptor& file);
+
+ private:
+  std::mutex mutex_;
+  std::set<std::pair<std::uint64_t, std::uint64_t>> files_;  // device and inode
+};
+
 // What a disk and its open files share: how a long call waits.
 class DiskCalls {
  public:
   explicit DiskCalls(std::shared_ptr<Life> life) : life_(std::move(life)), calls_(life_) {}
 
   bool alive() const { return life_->alive(); }
+  const std::shared_ptr<WrittenFiles>& written() const { return written_; }
   void give_way(Yield& yield) { life_->give_way(yield); }
   // Runs a sync on a worker while the fiber waits, or here when the fiber must not wait. The sync
   // must own or share all that it touches, for the fiber may be unwound while it runs.
@@ -36,6 +57,7 @@ class DiskCalls {
 
  private:
   std::shared_ptr<Life> life_;
+  std::shared_ptr<WrittenFiles> written_ = std::make_shared<WrittenFiles>();
   AsioWorkers calls_;
   SyncPlace place_;
   // Two, so that the sync of a directory or of a second log need not queue behind one slow sync.
@@ -62,11 +84,17 @@ class AsioDisk : public Disk {
   Result<std::vector<std::string>> list(Yield& yield, std::string_view path) override;
   std::uint64_t free_bytes(Yield& yield) override;
 
+  // Whether the path of the root now leads to another directory, or to none. A device that fails
+  // to answer does not count.
+  bool has_lost_root(Yield& yield);
+
  private:
   AsioDisk(std::shared_ptr<Descriptor> root, std::shared_ptr<Life> life);
   Result<std::shared_ptr<Descriptor>> open_directory(std::string_view path) const;
 
   std::shared_ptr<Descriptor> root_;
+  // Of a relative root: the working directory of that time, which a program may change.
+  std::unique_ptr<Descriptor> start_;
   std::shared_ptr<DiskCalls> calls_;
 };
 

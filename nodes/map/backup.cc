@@ -1,9 +1,8 @@
 #include "nodes/map/backup.h"
 
-#include <algorithm>
-
 #include "nodes/base/little_endian.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/restored_revision.h"
 #include "nodes/base/why.h"
 #include "nodes/machine/memory_capture.h"
 #include "nodes/replica/attempts.h"
@@ -16,7 +15,6 @@ namespace {
 constexpr const char* kStore = "map";
 constexpr Duration kLeaderWait = seconds(2);
 constexpr std::size_t kPageBytes = 64 << 10;
-constexpr std::uint64_t kSavedIndexMax = std::uint64_t{1} << 62;
 
 struct FrozenPages {
   Result<bool> operator()(Yield& /*yield*/, const backup::TakeRecord& add) {
@@ -54,11 +52,8 @@ Result<backup::Downloads::AddPage> begin_backup(Yield& yield, World& world, repl
 class RestoredState final : public machine::MemoryState {
  public:
   // The former store may have gone on after the backup. Its clients keep revisions, and sessions
-  // that are named by an index. No store writes a million entries a second, so both begin at the
-  // microseconds since 1970.
-  explicit RestoredState(WallTime now) {
-    revision_ = Revision(static_cast<std::uint64_t>(std::max<std::int64_t>(now.ns / 1000, 1)));
-  }
+  // that are named by an index, so both begin at restored_revision().
+  explicit RestoredState(WallTime now) : now_(now) { revision_ = restored_revision({}, now); }
 
   Status take(BytesView key, BytesView value) {
     if (!key.empty()) {
@@ -66,11 +61,14 @@ class RestoredState final : public machine::MemoryState {
       return {};
     }
     if (value.size() != sizeof(std::uint64_t) ||
-        number_at<std::uint64_t>(value, 0) > kSavedIndexMax)
+        number_at<std::uint64_t>(value, 0) > kSavedRevisionMax.value)
       return backup::unknown_records();
-    revision_ = std::max(revision_, Revision(number_at<std::uint64_t>(value, 0)));
+    revision_ = restored_revision(Revision(number_at<std::uint64_t>(value, 0)), now_);
     return {};
   }
+
+ private:
+  WallTime now_;
 };
 
 }  // namespace

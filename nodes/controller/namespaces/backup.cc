@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "nodes/base/little_endian.h"
+#include "nodes/base/restored_revision.h"
 #include "nodes/controller/namespaces/rows.h"
 #include "nodes/controller/namespaces/writer.h"
 #include "nodes/fiber/fiber.h"
@@ -94,14 +95,14 @@ Status renew_rows(storage::Sqlite& database, Revision revision) {
                          });
 }
 
-Status continue_at(storage::Sqlite& database, const Position& first) {
+// Sets the revision of `first`.
+Status continue_at(storage::Sqlite& database, Position& first, WallTime now) {
   Writer writer(database);
   const Result<Position> last = writer.open();
   if (!last) return last.error();
-  if (last->revision >= first.revision) {
-    return Error{Errc::kInvalid, "its revision " + std::to_string(last->revision.value) +
-                                     " is later than the clock of this machine; set the clock"};
-  }
+  if (last->revision > kSavedRevisionMax)
+    return Error{Errc::kCorrupt, "its revision is " + std::to_string(last->revision.value), true};
+  first.revision = restored_revision(last->revision, now);
   if (Status renewed = renew_rows(database, first.revision); !renewed) return renewed;
   database.run("BEGIN");
   writer.start_anew(first.revision);
@@ -115,12 +116,12 @@ Status continue_at(storage::Sqlite& database, const Position& first) {
 Result<Revision> load_backup(World& world, const std::string& root, machine::Snapshot& backup,
                              LogIndex applied) {
   if (const Status fits = check_header(backup); !fits) return fits.error();
-  const Revision revision(unsigned_of(std::max<std::int64_t>(world.clock.wall().ns, 0) / 1000));
+  Position first{.applied = applied};
   const auto store = storage::SqliteStore::load(Yield::never(), world, root, backup);
   Status done = store ? check_database((*store)->database()) : store.error();
-  if (done) done = continue_at((*store)->database(), {.applied = applied, .revision = revision});
+  if (done) done = continue_at((*store)->database(), first, world.clock.wall());
   if (done) done = (*store)->take_over();
-  if (done) return revision;
+  if (done) return first.revision;
   if (done.error().code != Errc::kCorrupt) return done.error();
   return Error{Errc::kInvalid,
                done.error().message() + "; use a backup that no program has changed"};

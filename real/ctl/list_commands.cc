@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <memory>
 
 #include "nodes/base/hex.h"
 #include "real/asio/address.h"
@@ -155,6 +156,29 @@ Report run_status(Session& session) {
   }
 }
 
+// For a supervisor that cannot call the health checks itself, as a kubelet has no certificate.
+Report run_probe(Session& session, const std::string& target) {
+  const std::size_t mark = std::min(target.find('?'), target.size());
+  const http1::Request request{"GET", target.substr(0, mark),
+                               target.substr(std::min(mark + 1, target.size()))};
+  const std::vector<http1::Reply> replies =
+      session.call_each(session.servers(), request, session.deadline() - Instant());
+  for (std::size_t i = 0; i < replies.size(); ++i) {
+    const http1::Reply& reply = replies[i];
+    if (reply.status == 200) continue;
+    const std::string why = reply.status == 0 ? reply.problem : reason_in(reply.body);
+    return {Outcome::kUnreachable,
+            real::text_of(session.servers()[i]) + " fails " + target + ": " + why};
+  }
+  return {Outcome::kDone, "ok\n"};
+}
+
+std::string check_probe(const std::string& target) {
+  const bool is_plain = std::ranges::all_of(target, [](char c) { return c > ' ' && c <= '~'; });
+  if (is_plain && (target.starts_with("/livez") || target.starts_with("/readyz"))) return {};
+  return "\"" + printable(target) + "\" is no health check; write /livez or /readyz";
+}
+
 }  // namespace
 
 Report group_status(const Store& store) {
@@ -205,6 +229,17 @@ void add_status_command(CLI::App& app, CommonFlags& flags, Report& report) {
       "status", "Show each member, and what is wrong; fails if the store cannot serve");
   add_common_flags(*status, flags);
   status->callback([&flags, &report] { report = with_session(flags, run_status); });
+
+  CLI::App* const probe =
+      app.add_subcommand("probe", "Run a health check; fails unless each named server passes it");
+  const auto target = std::make_shared<std::string>("/readyz");
+  probe->add_option("PATH", *target, "/livez or /readyz, with any query")
+      ->check(check_probe)
+      ->capture_default_str();
+  add_common_flags(*probe, flags);
+  probe->callback([&flags, &report, target] {
+    report = with_session(flags, [&](Session& session) { return run_probe(session, *target); });
+  });
 }
 
 }  // namespace plumbline::ctl

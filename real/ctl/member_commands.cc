@@ -143,12 +143,27 @@ Report run_add(Session& session, const MemberFlags& asked) {
                                   : "It votes as soon as it has all data.");
 }
 
+bool runs_with_data(const Cluster& cluster, const Member& member) {
+  return member.status && member.status->group_identity() == cluster.identity;
+}
+
 Report run_replace(Session& session, const MemberFlags& asked) {
-  const Cluster cluster = find_group(session);
+  const Store store = look(session, Need::kLeader);
+  const Cluster cluster = store.kind->group(store);
   const auto replaced = find_member(cluster, asked);
   const std::string same =
       std::to_string(replaced.node.value) + "=" + address_of(cluster, replaced.node);
   const auto added = parse_new_member(asked.added.empty() ? same : asked.added);
+  // The leader refuses to give up data that it can see, but a silent node may still have its disk.
+  const bool gives_up_disk = added.node == replaced.node && !runs_with_data(cluster, replaced);
+  if (gives_up_disk && !asked.accepts_loss && store.kind->lost_with != nullptr) {
+    if (const std::string lost = store.kind->lost_with(store, replaced.node); !lost.empty()) {
+      return {Outcome::kRefused,
+              "only the disk of node " + std::to_string(replaced.node.value) +
+                  " may have some acknowledged writes of " + lost +
+                  "; start the node on that disk, or add --accept-loss to give it up"};
+    }
+  }
   client::MemberChange change;
   change.kind = client::MemberChange::Kind::kAddVoter;
   change.replaces = replaced.replica;
@@ -274,9 +289,13 @@ void add_member_commands(CLI::App& app, CommonFlags& flags, Report& report) {
                    "NODE=HOST:PORT: the node, and where other members reach it")
       ->required();
   added->add_flag("--learner", asked->learner, "it gets all data, and votes after `promote`");
-  add_for_member(*members, "replace", "Replace a member by a new one", run_replace)
-      ->add_option("NEW", asked->added,
-                   "NODE=HOST:PORT of the new member (default: the same node, with an empty disk)");
+  CLI::App* const replace =
+      add_for_member(*members, "replace", "Replace a member by a new one", run_replace);
+  replace->add_option(
+      "NEW", asked->added,
+      "NODE=HOST:PORT of the new member (default: the same node, with an empty disk)");
+  replace->add_flag("--accept-loss", asked->accepts_loss,
+                    "of the writes of a partition that only the former disk has");
   add_for_member(*members, "remove", "Remove a member", run_remove);
   add_for_member(*members, "promote", "Let a learner vote", run_promote);
   for (CLI::App* const change : members->get_subcommands({}))

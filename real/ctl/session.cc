@@ -1,6 +1,8 @@
 #include "real/ctl/session.h"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -14,13 +16,9 @@ namespace {
 constexpr Duration kPauseBetweenLooks = milliseconds(50);
 constexpr Duration kLeaderPatience = milliseconds(800);
 
-// Answers that arrive, shared with the fibers that wait for them.
-struct Answers {
-  std::vector<ServerStatus> servers;
-  std::size_t open = 0;
-  bool any = false;
-  fiber::Event changed;
-};
+ServerStatus silence_of(const Address& address) {
+  return {address, Error{Errc::kRefused, "no answer"}};
+}
 
 // Returns a server that follows a leader which has not answered us, or null. The answers of one
 // round differ in age: a node that has answered as a candidate may lead in the next answer.
@@ -54,6 +52,99 @@ std::vector<Address> not_listed(const std::vector<ServerStatus>& servers) {
 }
 
 }  // namespace
+
+// Asks servers for their status, in as many rounds as a command needs. A silent machine sends no
+// reset, so its request stays open. It delays only the round that has sent it, and if its answer
+// does arrive, a later round takes it.
+class Session::Survey {
+ public:
+  // The command needs most of its time for its own work.
+  Survey(Session& session, Duration patience, bool uses_frames = true)
+      : session_(session),
+        patience_(std::min(patience, session.timeout_ / 4)),
+        uses_frames_(uses_frames) {}
+
+  bool has_open_request() const { return !requests_.empty(); }
+
+  std::vector<ServerStatus> ask_named(Yield& yield) {
+    std::vector<ServerStatus> servers = ask(yield, session_.servers_, session_.deadline_);
+    // A client that tries one server after the other must not spend its time on a silent one.
+    std::ranges::stable_partition(session_.servers_, [this](const Address& server) {
+      return !requests_.contains(real::text_of(server));
+    });
+    return servers;
+  }
+
+  std::vector<ServerStatus> ask_all(Yield& yield) {
+    std::vector<ServerStatus> servers = ask_named(yield);
+    // The other servers may all be silent, so this does not wait for a first answer.
+    for (ServerStatus& other : ask(yield, not_listed(servers), after(latency_ + patience_)))
+      servers.emplace_back(std::move(other)).is_named = false;
+    return servers;
+  }
+
+ private:
+  using Answer = std::shared_ptr<std::optional<ServerStatus>>;
+
+  static bool has_spoken(const Answer& answer) {
+    return *answer && ((*answer)->status || (*answer)->version.status != 0);
+  }
+  static bool has_ended(const Answer& answer) { return answer->has_value(); }
+
+  Instant now() const { return session_.world().clock.now(); }
+  Instant after(Duration time) const { return std::min(session_.deadline_, now() + time); }
+
+  void send(const Address& address, const Answer& answer) {
+    session_.world().tasks.spawn("status", [&session = session_, changed = changed_, address,
+                                            answer, uses_frames = uses_frames_](Yield& yield) {
+      *answer = session.ask_one(yield, address, uses_frames);
+      changed->set();
+    });
+  }
+
+  void wait(Yield& yield, Instant limit, const auto& is_done) {
+    while (!is_done() && changed_->wait_until(yield, session_.world().tasks, limit))
+      changed_->clear();
+  }
+
+  // Waits until `limit` for the first answer.
+  std::vector<ServerStatus> ask(Yield& yield, const std::vector<Address>& addresses,
+                                Instant limit) {
+    std::vector<Answer> all;
+    std::vector<Answer> sent;
+    for (const Address& address : addresses) {
+      Answer& answer = requests_[real::text_of(address)];
+      if (!answer) {
+        answer = sent.emplace_back(std::make_shared<std::optional<ServerStatus>>());
+        send(address, answer);
+      }
+      all.push_back(answer);
+    }
+    const Instant began = now();
+    const auto has_first = [&] { return std::ranges::any_of(all, has_spoken); };
+    wait(yield, limit, [&] {
+      const bool is_bounded = limit < session_.deadline_;
+      return has_first() || std::ranges::all_of(is_bounded ? sent : all, has_ended);
+    });
+    if (has_first()) {
+      latency_ = now() - began;
+      wait(yield, after(patience_), [&] { return std::ranges::all_of(sent, has_ended); });
+    }
+    std::vector<ServerStatus> servers;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      servers.push_back(all[i]->value_or(silence_of(addresses[i])));
+      if (has_ended(all[i])) requests_.erase(real::text_of(addresses[i]));
+    }
+    return servers;
+  }
+
+  Session& session_;
+  const Duration patience_;
+  const bool uses_frames_;
+  Duration latency_;                        // of the first answer of the last round
+  std::map<std::string, Answer> requests_;  // by address, until a round has taken the answer
+  std::shared_ptr<fiber::Event> changed_ = std::make_shared<fiber::Event>();
+};
 
 Session::Session(std::vector<Address> servers, Duration timeout, bool has_urls,
                  std::shared_ptr<real::Ciphers> ciphers)
@@ -123,7 +214,7 @@ void Session::choose_servers(const std::vector<std::vector<Address>>& lists) {
 
 // A store without a Raft group closes a connection that begins with a frame.
 ServerStatus Session::ask_one(Yield& yield, const Address& address, bool uses_frames) {
-  ServerStatus found{address, Error{Errc::kRefused, "no answer"}};
+  ServerStatus found = silence_of(address);
   if (uses_frames) {
     const client::Server server{NodeId(), address};
     found.status =
@@ -135,54 +226,31 @@ ServerStatus Session::ask_one(Yield& yield, const Address& address, bool uses_fr
 }
 
 std::vector<ServerStatus> Session::ask_versions(Yield& yield, Duration patience) {
-  return ask(yield, servers_, patience, /*uses_frames=*/false);
+  return Survey(*this, patience, /*uses_frames=*/false).ask_named(yield);
 }
 
-std::vector<ServerStatus> Session::ask(Yield& yield, const std::vector<Address>& addresses,
-                                       Duration patience, bool uses_frames) {
-  const auto answers = std::make_shared<Answers>();
-  for (const Address& address : addresses) {
-    const std::size_t which = answers->servers.size();
-    answers->servers.push_back({address, Error{Errc::kRefused, "no answer"}});
-    ++answers->open;
-    world().tasks.spawn("status", [this, answers, which, address, uses_frames](Yield& own) {
-      const ServerStatus& server = answers->servers[which] = ask_one(own, address, uses_frames);
-      answers->any = answers->any || server.status || server.version.status != 0;
-      --answers->open;
-      answers->changed.set();
-    });
-  }
-  Instant until = deadline_;
-  while (answers->open > 0 && answers->changed.wait_until(yield, world().tasks, until)) {
-    answers->changed.clear();
-    if (answers->any && until == deadline_) {
-      until = std::min(deadline_, world().clock.now() + patience);
-    }
-  }
-  return answers->servers;
+std::vector<ServerStatus> Session::ask_named(Yield& yield, Duration patience) {
+  return Survey(*this, patience).ask_named(yield);
 }
 
 std::vector<ServerStatus> Session::ask_all(Yield& yield, Duration patience) {
-  std::vector<ServerStatus> servers = ask(yield, servers_, patience);
-  const std::vector<Address> others = not_listed(servers);
-  if (others.empty()) return servers;
-  for (ServerStatus& other : ask(yield, others, patience))
-    servers.emplace_back(std::move(other)).is_named = false;
-  return servers;
+  return Survey(*this, patience).ask_all(yield);
 }
 
 std::vector<ServerStatus> Session::wait_for_leader(Yield& yield, Duration patience) {
-  std::vector<ServerStatus> before;
+  Survey survey(*this, patience);
   // The leader may answer late: the first address of its name may be one that does not answer.
-  for (;; patience = std::min(patience * 2, timeout_)) {
-    std::vector<ServerStatus> servers = ask_all(yield, patience);
+  const Instant answer_due = world().clock.now() + kLeaderPatience;
+  for (std::vector<ServerStatus> before;;) {
+    std::vector<ServerStatus> servers = survey.ask_all(yield);
     // The last round may end before anyone can answer: what is known remains.
     if (reachable(servers).empty() && !before.empty()) return before;
     const Instant next = world().clock.now() + kPauseBetweenLooks;
     const std::vector<ServerStatus> own = of_own_store(servers);
     if (has_leader(own) || reachable(own).empty() || next >= deadline_) return servers;
     const ServerStatus* const follower = find_follower(own);
-    if (patience >= kLeaderPatience && follower != nullptr && reaches_leader(yield, *follower)) {
+    const bool may_answer = survey.has_open_request() && world().clock.now() < answer_due;
+    if (!may_answer && follower != nullptr && reaches_leader(yield, *follower)) {
       std::ranges::find(servers, follower->address, &ServerStatus::address)->forwards = true;
       return servers;
     }

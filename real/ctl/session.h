@@ -66,20 +66,18 @@ class Session {
 
   // Asks the servers of the list only by HTTP, which also passes a proxy.
   std::vector<ServerStatus> ask_versions(Yield& yield, Duration patience);
-  std::vector<ServerStatus> ask_named(Yield& yield, Duration patience) {
-    return ask(yield, servers_, patience);
-  }
+  std::vector<ServerStatus> ask_named(Yield& yield, Duration patience);
   // Asks all servers of the list for their status, and then those that they know and the list
   // lacks. Servers that are silent for `patience` after the first answer count as not reachable, so
-  // that a dead machine does not delay every command for long.
+  // that a dead machine does not delay every command for long. They move to the end of servers().
   std::vector<ServerStatus> ask_all(Yield& yield, Duration patience);
   // The same, again and again until the store has a leader, no server can be reached, or the time
   // is over. A leader that stays out of our reach counts if a follower proves that it serves.
   std::vector<ServerStatus> wait_for_leader(Yield& yield, Duration patience);
 
  private:
-  std::vector<ServerStatus> ask(Yield& yield, const std::vector<Address>& addresses,
-                                Duration patience, bool uses_frames = true);
+  class Survey;
+
   bool reaches_leader(Yield& yield, const ServerStatus& follower);
   ServerStatus ask_one(Yield& yield, const Address& address, bool uses_frames);
 

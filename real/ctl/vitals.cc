@@ -17,14 +17,6 @@ std::uint64_t number_in(const nlohmann::json& node, const char* name) {
   return node.at(name).get<std::uint64_t>();
 }
 
-// The first line of the form "[-]NAME failed: REASON".
-std::string reason_in(const std::string& checks) {
-  constexpr std::string_view kFailed = " failed: ";
-  const std::size_t found = checks.find(kFailed);
-  const std::size_t begin = found == checks.npos ? 0 : found + kFailed.size();
-  return printable(trimmed(checks.substr(begin, checks.find('\n', begin) - begin)));
-}
-
 std::optional<std::uint64_t> certificate_seconds_in(const nlohmann::json& node) {
   if (!node.contains("certificateSeconds")) return std::nullopt;
   const std::uint64_t reported = number_in(node, "certificateSeconds");
@@ -96,6 +88,13 @@ std::map<std::uint32_t, Address> Vitals::addresses() const {
     if (const auto address = real::parse_address(own.value("address", ""))) all[node] = *address;
   }
   return all;
+}
+
+std::string reason_in(const std::string& checks) {
+  constexpr std::string_view kFailed = " failed: ";
+  const std::size_t found = checks.find(kFailed);
+  const std::size_t begin = found == checks.npos ? 0 : found + kFailed.size();
+  return printable(trimmed(checks.substr(begin, checks.find('\n', begin) - begin)));
 }
 
 std::optional<std::string> ask_readiness(Session& session, const std::vector<Address>& servers,

@@ -30,6 +30,8 @@ class Vitals {
   std::map<std::uint32_t, nlohmann::json> nodes_;
 };
 
+// Of the answer of a health check: the first line of the form "[-]NAME failed: REASON".
+std::string reason_in(const std::string& checks);
 // Why the servers are not ready. Nothing if one of them is, or if none has a probe.
 std::optional<std::string> ask_readiness(Session& session, const std::vector<Address>& servers,
                                          const std::string& query = {});

@@ -59,6 +59,8 @@ class Client {
   // Calls a method of the control service, such as "Split", at a node that answers.
   http2::Reply control(Yield& yield, const std::string& method, const Bytes& request,
                        Instant deadline);
+  // Replaces Options::attempt for later requests.
+  void set_attempt(Duration attempt) { options_.attempt = attempt; }
   // The identity of the store; 0: not known yet.
   std::uint64_t store() const { return pin_.store(); }
   // According to the last list.

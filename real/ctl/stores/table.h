@@ -46,6 +46,9 @@ struct StoreKind {
   // Adds the commands that no other store has.
   void (*add_commands)(CLI::App&, CommonFlags&, Report&) = nullptr;
   Report (*refill)(const Store&) = nullptr;
+  // Names the data that may lack acknowledged writes without this node's disk; empty if there is
+  // none. A store that is one Raft group has none, because its changes need a majority.
+  std::string (*lost_with)(const Store&, NodeId) = nullptr;
 };
 
 // The last row stands for all names that have no row of their own.

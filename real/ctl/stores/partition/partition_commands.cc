@@ -138,6 +138,11 @@ Report move_partition(Session& session, const PartitionWords& words) {
 
 Report promote_replica(Session& session, const PartitionWords& words) {
   if (words.id == 0 && words.group == 0) return {Outcome::kUsage, kNeedsId};
+  if (!words.accept_loss) {
+    return {Outcome::kRefused,
+            "a promotion loses the acknowledged writes that node " + std::to_string(words.node) +
+                " lacks; start the other nodes of the partition, or add --accept-loss"};
+  }
   mkv::PromoteRequest request;
   request.set_group(words.group);
   request.set_id(words.id);
@@ -293,8 +298,7 @@ void PartitionCommands::add_all() const {
   command = named_or_vacant(
       add(all, "promote", "Go on without a lost majority; writes that this replica lacks are lost",
           promote_replica, true));
-  // Released scripts lack the flag. Advice has it, as does all advice that may lose writes.
-  command->add_flag("--accept-loss", words->accept_loss, "of those writes; the command implies it");
+  command->add_flag("--accept-loss", words->accept_loss, "of those writes");
   command->add_option("--node", words->node, "whose replica stays")->required();
   command = named(add(all, "snapshot", "Let a node write a snapshot", snapshot_partition));
   command

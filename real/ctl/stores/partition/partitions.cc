@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 #include <utility>
@@ -133,8 +134,10 @@ void show_risks(const Store& store, const std::vector<mkv::Partition>& partition
 
 class PartitionedKeys final : public Keys {
  public:
-  PartitionedKeys(const Store& store, Duration patience)
-      : session_(store.session), client_(session_.world(), partition_options(store, patience)) {}
+  explicit PartitionedKeys(const Store& store)
+      : session_(store.session),
+        client_(session_.world(), partition_options(store, kPatience)),
+        has_silent_(reachable(store.servers).size() < store.servers.size()) {}
 
   Answer get(const Bytes& key, bool stale) override {
     if (stale) return {Outcome::kRefused, "a partitioned store has no stale reads"};
@@ -148,8 +151,8 @@ class PartitionedKeys final : public Keys {
   Answer remove(const Bytes& key) override {
     mkv::RemoveRequest request;
     request.set_key(key);
-    return answer_of(session_.call(
-        [&](Yield& yield) { return client_.remove(yield, request, session_.deadline()); }));
+    return write(key,
+                 [&](Yield& yield) { return client_.remove(yield, request, session_.deadline()); });
   }
   Answer compare_and_swap(const Bytes& key, const std::optional<Bytes>& expected,
                           const Bytes& value) override {
@@ -166,20 +169,55 @@ class PartitionedKeys final : public Keys {
     item.set_key(key);
     item.set_value(value);
     if (etag) item.set_etag(*etag);
-    return answer_of(session_.call(
-        [&](Yield& yield) { return client_.upsert(yield, request, session_.deadline()); }));
+    return write(key,
+                 [&](Yield& yield) { return client_.upsert(yield, request, session_.deadline()); });
+  }
+
+  // A write is not repeated, so one server has all the time to answer it. The nodes may still name
+  // a silent one as the leader. A read can be repeated, so it looks for the leader first.
+  Answer write(const Bytes& key, const std::function<partition::Outcome(Yield&)>& send) {
+    Answer read = has_silent_ ? get(key, /*stale=*/false) : Answer();
+    if (read.outcome != Outcome::kDone) return read;
+    client_.set_attempt(session_.deadline() - Instant());
+    return answer_of(session_.call(send));
   }
 
   Session& session_;
   partition::Client client_;
+  const bool has_silent_;
 };
 
 }  // namespace
 
 std::unique_ptr<Keys> partitioned_keys(const Store& store) {
-  // A write is not repeated, so one server has all the time to answer it.
-  return std::make_unique<PartitionedKeys>(
-      store, store.need == Need::kLeader ? store.session.deadline() - Instant() : kPatience);
+  return std::make_unique<PartitionedKeys>(store);
+}
+
+// A partition that keeps at least half of its replicas has each acknowledged write.
+std::string partitions_lost_with(const Store& store, NodeId node) {
+  Session& session = store.session;
+  partition::Client client(session.world(), partition_options(store, kRequestPatience));
+  const std::vector<mkv::Partition> all =
+      session.call([&](Yield& yield) { return client.list_ranges(yield, session.deadline()); });
+  if (all.empty() || !all.back().end().empty())
+    throw Failure{Outcome::kUnreachable, "no server has listed the partitions in time"};
+  std::string names;
+  for (const mkv::Partition& one : all) {
+    const auto has_node = [node](const auto& nodes) {
+      return std::count(nodes.begin(), nodes.end(), node.value) != 0;
+    };
+    const bool is_listed =
+        std::any_of(one.nodes().begin(), one.nodes().end(),
+                    [node](const mkv::Node& own) { return own.number() == node.value; });
+    const bool is_missing = has_node(one.missing());
+    const int left = one.nodes_size() - one.missing_size() - (is_missing ? 0 : 1);
+    if (!is_listed || (is_missing && !has_node(one.awaited())) || 2 * left >= one.nodes_size())
+      continue;
+    names += names.empty() ? "" : ", ";
+    names += one.id() != 0 ? "partition " + std::to_string(one.id())
+                           : "vacant group " + std::to_string(one.group());
+  }
+  return names;
 }
 
 Report control_failure(const http2::Reply& reply) {

@@ -12,6 +12,8 @@
 namespace plumbline::ctl {
 
 std::unique_ptr<Keys> partitioned_keys(const Store& store);
+// See StoreKind::lost_with.
+std::string partitions_lost_with(const Store& store, NodeId node);
 // The members of the first partition, and then a table of all partitions.
 Report partitioned_status(const Store& store);
 void add_partition_commands(CLI::App& app, CommonFlags& flags, Report& report);

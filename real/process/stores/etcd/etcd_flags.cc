@@ -19,6 +19,7 @@
 #include "real/process/stores/etcd/etcd_option.h"
 #include "real/process/stores/etcd/go_flags.h"
 #include "real/process/stores/etcd/kind.h"
+#include "real/process/stores/etcd/membership_file.h"
 #include "real/process/stores/etcd/unused_flags.h"
 #include "real/process/stores/table.h"
 
@@ -27,8 +28,8 @@ namespace {
 
 // A member has either numbers, by the first of these, or a name, by the second.
 constexpr std::array kFlagsOfNumbers = {
-    "--node",       "--peer",    "--listen",     "--members",      "--listen-peers",  "--join",
-    "--peers-file", "--replica", "--cluster-id", "--no-bootstrap", "--expect-cluster"};
+    "--node", "--peer",       "--listen",  "--members",    "--listen-peers",
+    "--join", "--peers-file", "--replica", "--cluster-id", "--expect-cluster"};
 constexpr std::array kFlagsOfNames = {"--data-dir",
                                       "--listen-client-urls",
                                       "--listen-client-http-urls",
@@ -49,6 +50,10 @@ const char* first_given(const CLI::App& command, const Names& names) {
   const auto found = std::find_if(names.begin(), names.end(),
                                   [&](const char* name) { return command.count(name) != 0; });
   return found == names.end() ? nullptr : *found;
+}
+
+bool suggests_numbers(const CLI::App& command) {
+  return first_given(command, kFlagsOfNumbers) != nullptr || command.count("--no-bootstrap") != 0;
 }
 
 auto etcd_adder(CLI::App& command) {
@@ -183,9 +188,9 @@ void set_etcd_limits(const EtcdFlags& etcd, ReplicaSettings& settings) {
 
 Result<ReplicaSettings> understand_numbered(const CLI::App& command, const ReplicaFlags& flags,
                                             const EtcdFlags& etcd) {
-  const char* const numbered = first_given(command, kFlagsOfNumbers);
   if (const char* const named = first_given(command, kFlagsOfNames)) {
-    return invalid(std::string(named) + " cannot be used with " + numbered +
+    return invalid(std::string(named) + " cannot be used with " +
+                   first_given(command, kFlagsOfNumbers) +
                    "; describe the members either by the flags of etcd or by those of plumbd");
   }
   if (const Status own = check_is_not_of_etcd(flags.data); !own) return own.error();
@@ -206,6 +211,17 @@ std::string store_in(const std::string& path) {
   return store.empty() && contents->has_data ? directory::kKindsWithoutFolder : store;
 }
 
+// Members of both kinds take --no-bootstrap. If no other flag decides, it means numbers, unless an
+// operator has added it to the command of a member that has begun with a name.
+bool has_name(const CLI::App& command, const ReplicaFlags& flags, const EtcdFlags& etcd) {
+  if (first_given(command, kFlagsOfNumbers) != nullptr) return false;
+  if (!suggests_numbers(command) || first_given(command, kFlagsOfNames) != nullptr) return true;
+  if (flags.bootstrap.is_init || (flags.data.empty() && owner_of_directory("plumbd-mvcc")))
+    return false;
+  const auto stored = read_membership(flags.data.empty() ? etcd.name + ".etcd" : flags.data);
+  return stored && !stored->name().empty();
+}
+
 // All stores have these flags, but in earlier releases each chose the MVCC store. Their variables
 // PLUMBLINE_... came later, and choose nothing.
 const char* find_former_etcd_flag(const CLI::App& command) {
@@ -222,7 +238,7 @@ bool common_flag_chooses_mvcc(const CLI::App& command, const ReplicaFlags& flags
   const char* const flag = find_former_etcd_flag(command);
   if (flag == nullptr) return false;
   if (command.count("--store") != 0) return &kind_named(flags.store) == &kMvccKind;
-  if (first_given(command, kFlagsOfNumbers) == nullptr) return true;
+  if (!suggests_numbers(command)) return true;
   if (const std::string store = store_in(flags.data); !store.empty())
     return store == kMvccKind.name;
   log_line("warning", std::string(flag) +
@@ -235,7 +251,7 @@ bool common_flag_chooses_mvcc(const CLI::App& command, const ReplicaFlags& flags
 bool store_or_backup_chooses_mvcc(const CLI::App& command, const ReplicaFlags& flags) {
   if (command.count("--store") != 0) {
     return &kind_named(flags.store) == &kMvccKind &&
-           (command.count("--restore") != 0 || first_given(command, kFlagsOfNumbers) == nullptr);
+           (command.count("--restore") != 0 || !suggests_numbers(command));
   }
   // The flag may have stayed in the command of a map, whose file is gone by now.
   const auto owner = owner_of_directory(flags.data.empty() ? "plumbd-" + flags.store : flags.data);
@@ -296,7 +312,7 @@ Result<ReplicaSettings> understand(const CLI::App& command, ReplicaFlags flags,
                    " is not less than --election-timeout " +
                    std::to_string(flags.election_timeout_ms));
   }
-  const bool is_named = is_etcd && first_given(command, kFlagsOfNumbers) == nullptr;
+  const bool is_named = &kind_named(flags.store) == &kMvccKind && has_name(command, flags, etcd);
   Result<ReplicaSettings> settings = is_named ? understand_named(command, std::move(flags), etcd)
                                               : understand_numbered(command, flags, etcd);
   if (!settings || &kind_named(settings->store) != &kMvccKind) return settings;

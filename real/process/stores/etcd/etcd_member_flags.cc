@@ -193,8 +193,23 @@ Result<Naming> name_again(const EtcdFlags& etcd, const std::string& data,
                  "it with the flags of its first start");
 }
 
-Result<Naming> name_member(const CLI::App& command, const EtcdFlags& etcd,
-                           const std::string& data) {
+// With --no-bootstrap, an empty member waits for a leader, as with --initial-cluster-state
+// existing.
+Result<Naming> name_empty_member(const EtcdFlags& etcd, bool joins, bool no_bootstrap) {
+  Result<Naming> naming = name_new_member(etcd, joins || no_bootstrap);
+  if (!naming || joins || !no_bootstrap || !naming->other_urls.empty()) return naming;
+  return invalid(
+      "the data directory is empty, and --initial-cluster has no other member; check the "
+      "directory, or leave out --no-bootstrap to create a cluster");
+}
+
+Result<Naming> name_member(const CLI::App& command, const EtcdFlags& etcd, const std::string& data,
+                           bool no_bootstrap) {
+  if (no_bootstrap && command.count("--restore") != 0) {
+    return invalid(
+        "--restore creates a cluster, which --no-bootstrap forbids; with the flags of etcd, leave "
+        "out --no-bootstrap for the start that restores, and --restore afterwards");
+  }
   const Result<membership::Membership> stored = read_membership(data);
   if (!stored && stored.error().code != Errc::kNotFound) return stored.error();
   if (stored && !stored->name().empty()) {
@@ -208,11 +223,12 @@ Result<Naming> name_member(const CLI::App& command, const EtcdFlags& etcd,
   }
   if (const Status own = check_is_not_of_etcd(data); !own) return own.error();
   const auto view = real::DirectoryView::open(data, log::read_owner);
-  if (!view && view.error().code == Errc::kNotFound) return name_new_member(etcd, joins);
+  if (!view && view.error().code == Errc::kNotFound)
+    return name_empty_member(etcd, joins, no_bootstrap);
   const auto found = view ? directory::read_contents(view->place()) : view.error();
   if (!found) return found.error();
   return found->has_data ? name_again(etcd, data, found->owner(), joins)
-                         : name_new_member(etcd, joins);
+                         : name_empty_member(etcd, joins, no_bootstrap);
 }
 
 // The transport has one address. It is the one that other machines reach, at the advertised port.
@@ -309,7 +325,10 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
     if (!address) return address.error();
   }
   if (flags.data.empty()) flags.data = etcd.data_dir.empty() ? etcd.name + ".etcd" : etcd.data_dir;
-  Result<Naming> naming = name_member(command, etcd, flags.data);
+  // A member with a name does not look for its cluster; the leader calls it.
+  const bool no_bootstrap =
+      std::exchange(flags.bootstrap.no_bootstrap, false) && !flags.bootstrap.is_init;
+  Result<Naming> naming = name_member(command, etcd, flags.data, no_bootstrap);
   if (!naming) return naming.error();
   naming->forces_new_cluster = etcd.force_new_cluster;
 
@@ -322,6 +341,8 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
   Result<ReplicaSettings> settings = understand(flags);
   if (!settings) return settings;
   if (naming->membership.number() != 0) take_seat(naming->membership, *settings);
+  // A first member that has kept only its file MEMBERS must not create the cluster again.
+  if (no_bootstrap && !is_restored_by_etcd(flags.data)) settings->options.join = true;
   if (std::optional<Joining>& joining = settings->joining) {
     joining->node = {};
     joining->has_data = naming->membership.number() != 0;

@@ -1,5 +1,6 @@
 #include "real/process/stores/ring/ring_joining.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <iterator>
 #include <sstream>
@@ -174,7 +175,7 @@ Status join_ring(RingFlags& flags, const Address& own) {
   if (flags.join_to.empty()) return {};
   // Only an empty node joins.
   if (const auto owner = owner_of_directory(data); owner || flags.bootstrap.is_init) {
-    flags.options.node = owner ? owner->node.value : 1;
+    flags.options.node = owner ? owner->node.value : std::max(flags.options.node, 1U);
     if (!flags.options.discovery.empty()) return {};
     if (!owner) return invalid("nodes can join only a ring that has a discovery; add --discovery");
     log_line("warning",

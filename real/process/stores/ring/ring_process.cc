@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <cstdio>
 #include <optional>
 
@@ -38,7 +39,13 @@ Status complete_ring_flags(RingFlags& flags) {
                                     flags.insecure || options.tls.peers.requires_certificates());
   if (!listens) return listens.error();
   const Address own = reachable_address(*listens);
+  const std::uint32_t given = options.node;
   if (Status joined = join_ring(flags, own); !joined) return joined;
+  // The first node of a ring keeps its --node when it gets a --join-to. A restore renumbers nodes.
+  if (given != 0 && given != options.node) {
+    log_line("warning", "ignores --node " + std::to_string(given) +
+                            ", because its ring has it as node " + std::to_string(options.node));
+  }
   // At a discovery that has a ring, a second node 1 would take the place of the first.
   const bool has_discovery = !options.discovery.empty();
   if (options.node == 0 && has_discovery) {
@@ -199,7 +206,7 @@ void add_flags(CLI::App& command, RingFlags& flags) {
   add_ring_member_flags(command, flags);
   add_restore_flag(command, flags.restore);
   add_join_flag(command, flags.join_to);
-  command.get_option("--join-to")->excludes("--node", "--peer", "--members-file");
+  command.get_option("--join-to")->excludes("--peer", "--members-file");
   add_flags(command, flags.bootstrap);
   add("--listen-peers", flags.options.listen_peers,
       "host:port where this node listens for other nodes (default: its --peer, or 127.0.0.1:7100)");

@@ -105,7 +105,7 @@ class Cluster {
   // Empties the disk of a node that is down. Who lost everything may not come back as who it was.
   virtual void wipe(NodeId node) = 0;
 
-  // Mistakes of an operator (FaultFamily::kOperator). Only a simulated cluster makes them.
+  // Mistakes of an operator (FaultFamily::kOperator). Simulated and real clusters make them.
   // Takes the copy that `old-copy` puts back. False if that has to wait.
   virtual bool copy_disk(const Fault& /*fault*/, NodeId /*node*/) { return false; }
   virtual bool may_make_mistake(const Fault& /*fault*/, NodeId /*node*/) const { return false; }
@@ -125,7 +125,7 @@ class Cluster {
   // under its identity.
   virtual void restart_client(std::uint32_t client) = 0;
 
-  // Only real processes have the following (is_simulated()).
+  // Only clusters of unchanged servers have the following, on real or on simulated hosts.
   // Cuts off the end of a file of a node that is down. False if it has none.
   virtual bool truncate_file(NodeId /*node*/, std::int64_t /*bytes*/, const Key& /*which*/) {
     return false;

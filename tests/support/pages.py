@@ -2,6 +2,7 @@
 
 import re
 import shlex
+import textwrap
 
 from .program import ROOT
 
@@ -50,3 +51,20 @@ def missing_line(shown, output):
         if not any(pattern.fullmatch(one) for one in lines):
             return line
     return None
+
+
+def section(page, heading):
+    """The text after this heading of a page in docs/operating, up to the next heading."""
+    text = (ROOT / "docs/operating" / page).read_text(encoding="utf-8")
+    return re.search(rf"^#+ {re.escape(heading)}\n(.*?)(?=^#+ |\Z)", text, re.M | re.S)[1]
+
+
+def scripts_in(text):
+    """Each block of commands, as lines for a shell."""
+    return [re.sub(r"^\$ ", "", textwrap.dedent(body), flags=re.M)
+            for body in re.findall(r"^ *```sh\n(.*?)^ *```$", text, re.M | re.S)]
+
+
+def steps_in(page, heading):
+    """For each numbered step of a section, its scripts."""
+    return list(map(scripts_in, re.split(r"^\d+\. ", section(page, heading), flags=re.M)[1:]))

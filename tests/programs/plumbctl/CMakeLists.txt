@@ -1,0 +1,1 @@
+plumbline_script(silence PROGRAMS CASES Unnamed Named HangingAtUrl)

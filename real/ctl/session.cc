@@ -69,9 +69,9 @@ class Session::Survey {
   std::vector<ServerStatus> ask_named(Yield& yield) {
     std::vector<ServerStatus> servers = ask(yield, session_.servers_, session_.deadline_);
     // A client that tries one server after the other must not spend its time on a silent one.
-    std::ranges::stable_partition(session_.servers_, [this](const Address& server) {
-      return !requests_.contains(real::text_of(server));
-    });
+    std::stable_partition(
+        session_.servers_.begin(), session_.servers_.end(),
+        [this](const Address& server) { return !requests_.contains(real::text_of(server)); });
     return servers;
   }
 

@@ -10,9 +10,7 @@ namespace plumbline::namespaces {
 // Makes a file from Machine::back_up() the database in `root`, as the state after entry `applied`
 // of a new log. It keeps keys, TTLs and tokens. Blocks the thread for the disk.
 //
-// Returns the revision of the store and of all its keys: the microseconds since 1970. No store
-// makes a million commits per second, so this exceeds each revision that a client has seen, also of
-// a store that was restored before.
+// Returns the revision of the store and of all its keys; see nodes/base/restored_revision.h.
 //
 // Errors: kInvalid, with the reason for people, when the backup cannot be used; those of the disk.
 Result<Revision> load_backup(World& world, const std::string& root, machine::Snapshot& backup,

@@ -13,6 +13,16 @@ const char* plain_sentence_of(Action action) {
       return "if the cluster exists, check the mounts, and start its members; otherwise run "
              "`plumbd init` on one node";
     case Action::kRepeatInit: return "run `plumbd init` again";
+    case Action::kUndoInit:
+      return "that cluster has accepted no write, so stop this node, move its directory away, and "
+             "start it again";
+    case Action::kReachPeers:
+      return "its cluster may exist, so start the members that are down, or correct the "
+             "certificates and addresses of this node";
+    case Action::kStartListed:
+      return "start them on empty directories. If they have a cluster already, as after a second "
+             "`plumbd init`, stop this node, move its directory away, and start it again. To serve "
+             "without them, run `plumbd confirm` on its data directory";
     case Action::kRepeatRecovery: return "run `plumbd recover` on it again";
     case Action::kExpectCluster:
       return "give it the identity of its own cluster with --expect-cluster";

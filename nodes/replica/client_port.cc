@@ -216,8 +216,9 @@ void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView byt
   if (group->is_other_store(request.store()))
     return client->reply(refuse_other_client(request.id(), *group));
   // The client may have other servers, so this must not end its request.
-  if (auto why = options_.refusal ? options_.refusal() : std::nullopt)
-    return client->reply(to_wire(request.id(), {.how = Ended::kNotLeader, .detail = *why}));
+  std::optional<std::string> why = options_.refusal ? options_.refusal() : std::nullopt;
+  if (!why && options_.hold && !is_about_members(request)) why = options_.hold();
+  if (why) return client->reply(to_wire(request.id(), {.how = Ended::kNotLeader, .detail = *why}));
   if (options_.authorize && (is_about_members(request) || !group->has_replayed())) {
     return execute_with_current_rights(client, group, std::move(request));
   }

@@ -151,6 +151,8 @@ struct ReplicaOptions {
   std::function<std::optional<std::string>()> refusal = {};
   // Node: adds to its status. May be absent.
   std::function<void(wire::Status&)> describe = {};
+  // Node: as `refusal`, but the node counts as ready, and its members can be changed.
+  std::function<std::optional<std::string>()> hold = {};
 };
 
 // What `log_bytes_max` asks of the core.

@@ -10,7 +10,7 @@ namespace {
 
 constexpr const char* kNewOriginFile = "origin.new";
 constexpr std::uint32_t kOriginVersion = 1;
-constexpr std::size_t kOriginBytesMax = 512;
+constexpr std::size_t kOriginBytesMax = 32 << 10;
 
 }  // namespace
 
@@ -49,7 +49,13 @@ Status write_origin_file(Yield& yield, Disk& disk, const wire::OriginFile& file)
   return done ? disk.sync_directory(yield, "") : done;
 }
 
+void clear_listed(wire::Origin& origin) {
+  origin.clear_listed();
+  origin.clear_listed_others();
+}
+
 void begin_on_purpose(wire::OriginFile& file) {
+  clear_listed(*file.mutable_origin());
   file.mutable_origin()->set_cause(wire::Origin::ON_PURPOSE);
   file.mutable_origin()->clear_since();
   file.clear_older_store();

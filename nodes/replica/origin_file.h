@@ -19,6 +19,9 @@ wire::OriginFile read_origin_file(Yield& yield, Disk& disk);
 // Durable on success. A crash leaves the old content or the new one.
 Status write_origin_file(Yield& yield, Disk& disk, const wire::OriginFile& file);
 
+// The cluster serves without waiting for further nodes.
+void clear_listed(wire::Origin& origin);
+
 // The directory now has a new store that an operator has asked for. Its next start sets the time.
 void begin_on_purpose(wire::OriginFile& file);
 

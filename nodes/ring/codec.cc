@@ -144,6 +144,15 @@ std::optional<View> from_wire(const wire::View& in) {
   return view;
 }
 
+void put_listed(const directory::ListedNodes& listed, auto& out) {
+  out.set_listed(listed.count);
+  for (const std::string& address : listed.others) out.add_listed_others(address);
+}
+
+directory::ListedNodes listed_in(const auto& in) {
+  return {in.listed(), {in.listed_others().begin(), in.listed_others().end()}};
+}
+
 }  // namespace
 
 Bytes encode(const Entry& entry) {
@@ -192,6 +201,7 @@ Bytes encode(const State& state) {
   out.set_is_back(state.is_back);
   out.set_older_ring(state.older_ring);
   out.set_created_at(state.created_at);
+  put_listed(state.listed, out);
   if (state.old_floor) out.set_old_floor(*state.old_floor);
   return out.SerializeAsString();
 }
@@ -213,6 +223,7 @@ std::optional<State> decode_state(BytesView bytes) {
   state.is_back = in.is_back();
   state.older_ring = in.older_ring();
   state.created_at = in.created_at();
+  state.listed = listed_in(in);
   if (in.has_old_floor()) state.old_floor = in.old_floor();
   return state;
 }
@@ -241,6 +252,7 @@ Bytes encode(const Message& message) {
   out.set_protocol(message.report.protocol);
   if (message.clock) out.set_clock(message.clock->ns);
   out.set_full(message.full);
+  put_listed(message.listed, out);
   const hash_ring::Testimony& testimony = message.testimony;
   if (testimony.own.start != 0) to_wire(testimony.own, *out.mutable_own());
   if (testimony.seen.start != 0) to_wire(testimony.seen, *out.mutable_seen());
@@ -269,6 +281,7 @@ std::optional<Message> decode_message(BytesView bytes) {
   message.report.protocol = std::max(in.protocol(), 1U);
   if (in.has_clock()) message.clock = WallTime{in.clock()};
   message.full = in.full();
+  message.listed = listed_in(in);
   message.testimony = {from_wire(in.own()), from_wire(in.seen()), from_wire(in.checked()),
                        in.denies()};
   for (wire::Entry& entry : *in.mutable_entries()) message.entries.push_back(take_from_wire(entry));

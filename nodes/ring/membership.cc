@@ -113,11 +113,17 @@ Result<std::uint64_t> Membership::choose_offer(const Record& fixed) const {
              (record.ring == fixed.ring ? "the ring " + hex16(record.identity)
                                         : "other members or settings (" + describe(record) + ")");
   }
+  if (remote_.carrier().has_failed_handshake()) found += ", and a peer fails the handshake";
   if (rings.contains(options_.expected_ring)) return options_.expected_ring;
   if (rings.size() == 1 && options_.expected_ring == 0) return *rings.begin();
+  const AdviceAction alone = found.empty() ? AdviceAction::kInit : AdviceAction::kReachPeers;
   return Error{.code = Errc::kRefused,
                .detail = "its directory is empty" + found,
-               .advice = rings.empty() ? AdviceAction::kInit : AdviceAction::kExpectCluster};
+               .advice = rings.empty() ? alone : AdviceAction::kExpectCluster};
+}
+
+bool Membership::may_have_ring() const {
+  return remote_.carrier().has_failed_handshake() || !offers_.empty();
 }
 
 void Membership::raise_fixed_protocol(Yield& yield) {
@@ -260,15 +266,15 @@ Status Membership::found_ring(Yield& yield) {
                         {Advice::Action::kRestoreRecord, caller_->first}) +
                      ". To begin a new ring, first stop all nodes of that one"};
   }
+  if (remote_.carrier().has_failed_handshake())
+    return Error{
+        Errc::kRefused,
+        "it bootstraps no ring while the handshake with a peer fails; correct the certificates"};
   if (options_.waits_for_ring && local_.restored_ring() == 0)
     return Error{Errc::kRefused,
                  advise(options_.advised,
                         "it waits, because its directory is empty and the discovery has no ring",
                         {AdviceAction::kInit})};
-  if (remote_.carrier().has_failed_handshake())
-    return Error{
-        Errc::kRefused,
-        "it bootstraps no ring while the handshake with a peer fails; correct the certificates"};
   Record first = founding_record(options_);
   first.ring = local_.restored_ring() != 0 ? local_.restored_ring() : new_disk_;
   return propose(yield, first);
@@ -481,6 +487,9 @@ void Membership::adopt(Yield& yield, const View& view) {
       // The ring of this backup may have run for long. Then the rows are an old copy.
       if (local_.is_restored()) state.old_floor = 0;
       if (view.record.ring == new_disk_) state.created_at = options_.addresses.peers;
+      if (view.record.ring == local_.restored_ring())
+        state.listed = directory::list_nodes({options_.listed.begin(), options_.listed.end()},
+                                             {options_.addresses.http});
     }
     // The union of the disks and the later record do not depend on the order in which views arrive.
     // So all nodes reach the same view, and the same stamp.

@@ -32,6 +32,8 @@ class Membership {
   void note_caller(NodeId from) { caller_ = {from, world_.clock.now()}; }
   // The same, and it has sent its record.
   void note_offer(NodeId from, const hash_ring::Record& record) { offers_[from] = record; }
+  // It has no view, but a peer calls it, or fails the handshake.
+  bool may_have_ring() const;
   // Its disk was empty at this start.
   bool began_empty() const { return local_.state().past.disk == new_disk_; }
   // The discovery has answered, but with another ring or an earlier epoch than this node has.

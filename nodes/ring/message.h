@@ -10,6 +10,7 @@
 #include "nodes/ring/hash_ring/witness.h"
 #include "nodes/ring/quorum/horizon.h"
 #include "nodes/ring/quorum/version.h"
+#include "nodes/service/directory/listed_nodes.h"
 
 namespace plumbline::ring {
 
@@ -50,6 +51,7 @@ struct State {
   std::uint64_t older_ring = 0;  // its rival (nodes/service/directory/rival.h)
   // Its address for peers, if a start of this node has created the ring. Release 0.4.0 stored none.
   std::string created_at = {};
+  directory::ListedNodes listed = {};  // at the first member, until the ring serves
 
   friend bool operator==(const State&, const State&) = default;
 };
@@ -84,8 +86,9 @@ struct Message {
   std::optional<View> view;
   Report report;  // its protocol is set in all messages
   hash_ring::Testimony testimony;
-  std::optional<WallTime> clock;  // of the sender
-  bool full = false;              // the sender has no disk space for values
+  std::optional<WallTime> clock;       // of the sender
+  bool full = false;                   // the sender has no disk space for values
+  directory::ListedNodes listed = {};  // of the sender's State
 
   bool is_answer() const { return kind >= Kind::kCopy; }
 };

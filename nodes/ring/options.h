@@ -63,6 +63,8 @@ struct Options {
   // With an empty disk, it creates no ring, but waits for one that create_ring() has begun.
   bool waits_for_ring = false;
   std::uint64_t expected_ring = 0;  // the identity of that ring; zero: not given
+  // Addresses for clients. A ring that create_ring() has begun here waits for most of these nodes.
+  std::vector<std::string> listed = {};
 };
 
 // A line for the operator when no node can have these options.

@@ -67,7 +67,11 @@ void Peers::start() {
 void Peers::run(Yield& yield) {
   for (;;) {
     watch_rival(yield);
-    local_.update(yield, [this](State& state) { state.older_ring = rival(); });
+    watch_listed(yield);
+    local_.update(yield, [this](State& state) {
+      state.older_ring = rival();
+      if (!find_awaited()) state.listed = {};
+    });
     for (const NodeId node : local_.is_trusted() ? std::set<NodeId>() : local_.record().nodes()) {
       if (node != world_.self && !peers_[node].has_confirmed) remote_.send_view(node);
     }
@@ -101,6 +105,7 @@ bool Peers::admit(NodeId from, const Message& message) {
   }
   if (!check_past(from, message)) return false;
   peer.is_ignored = peer.has_other_data = false;
+  peer.listed = message.listed;
   // The message may have been sent to an earlier start, before the sender saw the lost writes.
   const hash_ring::Moment& seen = message.testimony.seen;
   if (seen.start == 0 || seen.start == local_.token()) peer.has_confirmed = true;
@@ -200,6 +205,31 @@ void Peers::watch_rival(Yield& yield) {
         {.text = directory::describe_rival(rival(), world_.self, options_.advised)});
   options_.notice({Notice::Level::kInfo, "serves clients again"});
   decide_trust();
+}
+
+// Only the first member stores the list. The others get it with each of its messages.
+std::optional<std::string> Peers::find_awaited() const {
+  const hash_ring::Record& record = local_.record();
+  const directory::ListedNodes* listed = &local_.state().listed;
+  for (const auto& [node, peer] : peers_) {
+    if (peer.listed.count != 0 && record.nodes().contains(node)) listed = &peer.listed;
+  }
+  if (listed->count == 0 || is_confirmed_) return std::nullopt;
+  std::set<std::string> addresses;
+  for (const auto& [node, one] : record.addresses) {
+    if (find_member(record.members, node) != nullptr) addresses.insert(one.http);
+  }
+  return directory::find_awaited(*listed, record.members.size(), addresses);
+}
+
+void Peers::watch_listed(Yield& yield) {
+  if (find_awaited() && directory::is_confirmed(yield, world_.disk)) is_confirmed_ = true;
+  const std::optional<std::string> awaited = find_awaited();
+  // A node that joins would name itself as missing.
+  if (find_member(local_.record().members, world_.self) == nullptr) return;
+  if (std::exchange(awaits_listed_, awaited.has_value()) == awaited.has_value()) return;
+  options_.notice(awaited ? Notice{.text = directory::describe_wait(*awaited)}
+                          : Notice{Notice::Level::kInfo, "serves clients"});
 }
 
 void Peers::ignore_stranger(NodeId from, const Message& message) {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -33,6 +34,8 @@ class Peers {
   std::uint64_t rival() const { return rival_.identity(); }
   // The identities of the other rings whose nodes call this one.
   std::set<std::uint64_t> other_rings() const;
+  // See directory::find_awaited(). The node refuses clients meanwhile.
+  std::optional<std::string> find_awaited() const;
 
  private:
   struct Peer {
@@ -42,6 +45,7 @@ class Peers {
     bool has_other_data = false;  // it is whole, in another ring
     bool has_other_time = false;
     Instant next_reminder;
+    directory::ListedNodes listed;
   };
 
   struct Stranger {
@@ -60,6 +64,7 @@ class Peers {
   bool may_have_rival() const;
   void note_stranger(NodeId from, const Message& message);
   void watch_rival(Yield& yield);
+  void watch_listed(Yield& yield);
   void decide_trust();
   // Of the other nodes of the record.
   std::size_t count_others(bool Peer::*has = nullptr) const;
@@ -77,6 +82,7 @@ class Peers {
   directory::Rival rival_;
   bool is_confirmed_ = false;
   bool has_refused_ = false;
+  bool awaits_listed_ = false;
   bool has_waited_ = false;     // long enough for the answers of running nodes
   bool has_forgotten_ = false;  // and that is not durable yet
 };

@@ -97,6 +97,7 @@ void RemoteKVRepo::send(NodeId to, Message message) {
   message.testimony = testify_(to);
   message.clock = world_.clock.wall();
   message.full = local_.is_full();
+  message.listed = local_.state().listed;
   Bytes bytes = encode(message);
   counts_.bytes += bytes.size();
   marks::name_message(kMessageNames[static_cast<std::size_t>(message.kind)]);

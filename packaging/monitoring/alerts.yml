@@ -14,6 +14,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} knows no leader. Check that a majority runs."
+      - alert: ClusterWaitsForMembers
+        expr: plumbline_waits_for_members > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} waits for other nodes. Run plumbctl status."
       - alert: ManyElections
         expr: max by (job) (increase(plumbline_raft_leader_changes_total[15m])) > 3
         for: 5m

@@ -94,7 +94,8 @@ Status AsioWorld::Parts::open_ports(trace::Sink& trace) {
                                      .take_stream = take_stream,
                                      .store = options.store,
                                      .greeted = options.greeted,
-                                     .handshake_failed = handshake_failed},
+                                     .handshake_failed = handshake_failed,
+                                     .kind = options.kind},
                                     life, trace);
   if (!opened) return opened.error();
   transport = std::move(*opened);

@@ -45,6 +45,7 @@ struct AsioWorldOptions {
   // See TransportOptions.
   std::function<std::uint64_t()> store = {};
   std::function<void(NodeId peer, bool has_store)> greeted = {};
+  std::string kind = {};
 };
 
 // One node on real sockets, files and clocks. A process may hold several, also on one loop; each is

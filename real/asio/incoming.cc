@@ -18,6 +18,7 @@ constexpr auto kHelloLimit = std::chrono::seconds(3);
 
 std::string describe_refusal(const Hello& hello, const TransportOptions& options) {
   const std::string caller = "refuses node " + std::to_string(hello.from.value);
+  if (const auto other = find_other_kind(hello, options.kind)) return caller + ": it is " + *other;
   if (hello.cluster != options.cluster) {
     return caller + ": it belongs to cluster " + std::to_string(hello.cluster) + ", not to " +
            std::to_string(options.cluster) + "; correct the cluster id or the addresses";
@@ -64,7 +65,7 @@ void Incoming::greeted(BytesView bytes) {
   const TransportOptions& options = core_.options();
   const auto hello = decode_hello(bytes);
   const bool accepted = hello && hello->cluster == options.cluster && hello->to == options.self &&
-                        hello->from != options.self;
+                        hello->from != options.self && !find_other_kind(*hello, options.kind);
   if (!accepted) core_.trace().emit(kRefusedHello);
   if (bytes.starts_with(kTlsHandshake)) core_.note_failed_handshake();
   if (!hello) return end();
@@ -87,7 +88,7 @@ void Incoming::answer(const Hello& hello, bool accepted) {
   const TransportOptions& options = core_.options();
   socket_->write(
       encode_hello({options.cluster, options.self, options.incarnation, hello.from,
-                    hello.opens_stream, options.store ? options.store() : 0}),
+                    hello.opens_stream, options.store ? options.store() : 0, options.kind}),
       [self = shared_from_this(), accepted, opens_stream = hello.opens_stream](const Status& sent) {
         if (self->closed_) return;
         if (!sent || !accepted) return self->end();

@@ -100,14 +100,15 @@ void PeerLink::use(Tcp::socket connected) {
 }
 
 void PeerLink::greet(const Socket& socket) {
-  socket->write(encode_hello({options_.cluster, options_.self, options_.incarnation, peer_,
-                              /*opens_stream=*/false, options_.store ? options_.store() : 0}),
-                [self = shared_from_this(), socket](const Status& sent) {
-                  if (!self->current(socket)) return;
-                  // A peer that has refused our certificate has sent its reason before it left.
-                  if (!sent && !self->options_.ciphers) return self->lost();
-                  self->await_answer(socket);
-                });
+  socket->write(
+      encode_hello({options_.cluster, options_.self, options_.incarnation, peer_,
+                    /*opens_stream=*/false, options_.store ? options_.store() : 0, options_.kind}),
+      [self = shared_from_this(), socket](const Status& sent) {
+        if (!self->current(socket)) return;
+        // A peer that has refused our certificate has sent its reason before it left.
+        if (!sent && !self->options_.ciphers) return self->lost();
+        self->await_answer(socket);
+      });
 }
 
 void PeerLink::await_answer(const Socket& socket) {
@@ -124,7 +125,7 @@ void PeerLink::await_answer(const Socket& socket) {
 void PeerLink::answered(const Socket& socket, BytesView bytes) {
   const auto hello = decode_hello(bytes);
   if (!hello || hello->cluster != options_.cluster || hello->from != peer_ ||
-      hello->to != options_.self) {
+      hello->to != options_.self || find_other_kind(*hello, options_.kind)) {
     trace_.emit(kWrongPeer, peer_.value, hello ? hello->from.value : 0);
     if (hello) tell_wrong_peer(describe_wrong_peer(*hello));
     return lost();
@@ -156,6 +157,7 @@ void PeerLink::fail(const Error& failed) {
 std::string PeerLink::describe_wrong_peer(const Hello& hello) const {
   const std::string there =
       "cannot reach node " + std::to_string(peer_.value) + ": at " + text_of(address_) + " is ";
+  if (const auto other = find_other_kind(hello, options_.kind)) return there + *other;
   if (hello.cluster != options_.cluster) {
     return there + "a node of cluster " + std::to_string(hello.cluster) + ", not of " +
            std::to_string(options_.cluster) + "; correct the cluster id or the address";

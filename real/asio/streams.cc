@@ -185,7 +185,8 @@ Result<std::unique_ptr<Stream>> AsioStreams::connect_to_node(Yield& yield, NodeI
   Stream& stream = **opened;
   const TransportOptions& own = transport_->options();
   const TimeLimit limit(handshakes_.tasks, handshakes_.clock.now() + kStreamHelloLimit, stream);
-  const Hello hello{own.cluster, own.self, own.incarnation, node, /*opens_stream=*/true};
+  const Hello hello{own.cluster,           own.self,    own.incarnation, node,
+                    /*opens_stream=*/true, /*store=*/0, own.kind};
   if (!stream.write(yield, encode_hello(hello))) return refused;
   std::array<char, kHelloBytes> bytes;
   for (std::span<char> rest = bytes; !rest.empty();) {
@@ -194,6 +195,8 @@ Result<std::unique_ptr<Stream>> AsioStreams::connect_to_node(Yield& yield, NodeI
     rest = rest.subspan(*size);
   }
   const std::optional<Hello> answer = decode_hello({bytes.data(), bytes.size()});
+  if (const auto other = answer ? find_other_kind(*answer, own.kind) : std::nullopt)
+    return Error{Errc::kRefused, "it is " + *other};
   if (!answer || answer->cluster != own.cluster || answer->from != node) return refused;
   return opened;
 }

@@ -39,6 +39,7 @@ struct TransportOptions {
   std::function<void(NodeId peer, bool has_store)> greeted = {};
   // Called when a peer calls or answers, and TLS then fails. May be absent.
   std::function<void()> handshake_failed = {};
+  std::string kind = {};  // of store; nodes of different kinds refuse each other. May be empty
 };
 
 // Messages between nodes over TCP, one connection for each direction of each pair.

@@ -1,6 +1,7 @@
 #include "real/asio/transport_format.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "nodes/base/assert.h"
@@ -12,6 +13,19 @@ namespace {
 
 constexpr std::size_t kRoomBytes = 64 * 1024;
 constexpr std::uint32_t kNamesStore = 1U << 31;
+// A kind is sent as this number plus its position, so new ones go to the end.
+constexpr std::uint32_t kFirstKind = 0x4b1d'0000;
+constexpr std::array<std::string_view, 6> kKindsInHello = {"map",       "mvcc", "controller",
+                                                           "partition", "ring", "discovery"};
+
+std::uint32_t incarnation_field(const Hello& hello) {
+  const std::uint32_t has_store = hello.store != 0 ? kNamesStore : 0;
+  const auto* const kind = std::ranges::find(kKindsInHello, hello.kind);
+  if (kind != kKindsInHello.end() && hello.from != hello.to)
+    return has_store | (kFirstKind + static_cast<std::uint32_t>(kind - kKindsInHello.begin()));
+  return has_store != 0 ? has_store | static_cast<std::uint32_t>(hello.store)
+                        : hello.incarnation.value;
+}
 
 template <class Number>
 Number take(BytesView& bytes) {
@@ -28,8 +42,7 @@ Bytes encode_hello(const Hello& hello) {
   append_number(out, kTransportVersion);
   append_number(out, hello.cluster);
   append_number(out, hello.from.value);
-  append_number(out, hello.store != 0 ? static_cast<std::uint32_t>(hello.store) | kNamesStore
-                                      : hello.incarnation.value);
+  append_number(out, incarnation_field(hello));
   append_number(out, hello.to.value);
   append_number(out, crc32c(out));
   PLUMB_ASSERT(out.size() == kHelloBytes);
@@ -47,15 +60,26 @@ std::optional<Hello> decode_hello(BytesView bytes) {
   hello.cluster = take<std::uint64_t>(bytes);
   hello.from = take<NodeId>(bytes);
   hello.incarnation = take<Incarnation>(bytes);
+  const std::uint32_t kind = (hello.incarnation.value & ~kNamesStore) - kFirstKind;
   if ((hello.incarnation.value & kNamesStore) != 0)
     hello.store = std::exchange(hello.incarnation, {}).value;
   hello.to = take<NodeId>(bytes);
+  if (kind < kKindsInHello.size() && hello.from != hello.to) {
+    hello.kind = kKindsInHello.at(kind);
+    hello.incarnation = {};
+  }
   if (take<std::uint32_t>(bytes) != sum) return std::nullopt;
   return hello;
 }
 
 bool is_of_store(const Hello& hello, std::uint64_t store) {
   return store == 0 || hello.store == (static_cast<std::uint32_t>(store) | kNamesStore);
+}
+
+std::optional<std::string> find_other_kind(const Hello& hello, std::string_view own) {
+  if (hello.kind.empty() || own.empty() || hello.kind == own) return std::nullopt;
+  return "a node of the kind " + std::string(hello.kind) + ", not " + std::string(own) +
+         "; correct the command or the addresses of one of them";
 }
 
 void append_frame(Bytes& out, BytesView payload) {

@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
+#include <string_view>
 
 #include "nodes/base/bytes.h"
 #include "nodes/base/ids.h"
@@ -21,6 +23,9 @@ namespace plumbline::real {
 // If the highest bit of `incarnation` is set, the sender has a store, and the other bits are the
 // lowest ones of its identity. Releases up to 0.3.0 only trace this field.
 //
+// Those other bits matter only between two nodes of one number. In any other hello of `plumbd`,
+// they name the sender's kind of store. Releases up to 0.5.0 neither send nor check that.
+//
 // With kStreamMagic in both hellos no frames follow: the node that answers serves the rest of the
 // connection as that of a client. With TLS between nodes, all of this is inside of it.
 constexpr std::uint32_t kHelloMagic = 0x31424c50;   // "PLB1"
@@ -37,6 +42,7 @@ struct Hello {
   NodeId to;
   bool opens_stream = false;
   std::uint64_t store = 0;  // not zero: it is sent in place of the incarnation
+  std::string_view kind = {};  // of store; empty: not known
 };
 
 Bytes encode_hello(const Hello& hello);
@@ -44,6 +50,9 @@ Bytes encode_hello(const Hello& hello);
 std::optional<Hello> decode_hello(BytesView bytes);
 // As far as a decoded hello shows. Each hello is of the store zero.
 bool is_of_store(const Hello& hello, std::uint64_t store);
+
+// The rest of a sentence that begins with "is", if the sender has another kind of store.
+std::optional<std::string> find_other_kind(const Hello& hello, std::string_view own);
 
 void append_frame(Bytes& out, BytesView payload);
 

@@ -132,6 +132,7 @@ std::optional<std::string> show_diagnosis(const diagnosis::Diagnosis& found, Rep
   if (!found.remarks.empty()) report.fields["remarks"] = found.remarks;
   if (!found.is_one) return "its servers have different stores";
   if (!found.has_member) return "none of these servers is a member; name another one";
+  if (found.awaits_members) return "it is new, and waits for a majority of its nodes";
   return std::nullopt;
 }
 

@@ -161,6 +161,7 @@ real::AsioWorldOptions Client::Parts::world_options(const real::DataDirectory& d
   result.self = NodeId(options.node);
   result.incarnation = directory.incarnation();
   result.cluster = options.cluster;
+  result.kind = "ring";
   result.directory = directory.store();
   result.notice = options.notice;
   result.store = [this] { return node == nullptr ? 0 : node->local().record().identity; };

@@ -123,6 +123,9 @@ struct Options {
   // begun.
   bool no_bootstrap = false;
   std::uint64_t expected_ring = 0;  // the same, and it enters only the ring with this identity
+  // host:port for clients of the nodes that are to join. A ring that create_ring() has begun here
+  // refuses clients by HTTP until a majority of them has joined.
+  std::vector<std::string> listed = {};
 };
 
 // As `plumbd init`: begins a ring in the empty directory of a stopped node, with its `backup` if it

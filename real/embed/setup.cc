@@ -107,7 +107,8 @@ Result<Setup> understand(const Options& options) {
                        .timeout = options.revert_timeout,
                        .tombstone_ttl = options.tombstone_ttl,
                        .waits_for_ring = options.no_bootstrap || options.expected_ring != 0,
-                       .expected_ring = options.expected_ring},
+                       .expected_ring = options.expected_ring,
+                       .listed = options.listed},
               .http = {.api_key = options.api_key,
                        .clients_max = options.clients_max,
                        .serves_peers = options.peers_by_http}};

@@ -132,7 +132,8 @@ class EmbeddedHost final : public startup::Host {
                                  .listen = options_.nodes.at(options_.node).peers,
                                  .book = book_,
                                  .notice = options_.notice,
-                                 .serves_nodes = true};
+                                 .serves_nodes = true,
+                                 .kind = "partition"};
     ports.on_halt = [this](const std::string& reason) {
       restarts_ = Error{Errc::kCrashed, reason};
       loop_.stop();

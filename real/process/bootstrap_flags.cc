@@ -48,7 +48,8 @@ void add_init_command(CLI::App& app) {
           "Put `init` before the command of that node, and add --restore FILE to restore a "
           "backup:\n"
           "  plumbd init controller --data /var/lib/plumbline --no-bootstrap\n"
-          "It prints the identity of the cluster, and exits. Then start all nodes.")
+          "It prints the identity of the cluster, and exits. Then start all nodes.\n"
+          "The cluster serves when a majority of the listed nodes has joined.")
       ->allow_extras();
 }
 

@@ -2,6 +2,7 @@
 
 #include "nodes/base/host.h"
 #include "nodes/log/owner.h"
+#include "nodes/service/startup/occasion.h"
 #include "real/asio/address.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/directory_view.h"
@@ -10,6 +11,7 @@
 #include "real/process/node_flags.h"
 #include "real/process/stores/table.h"
 #include "real/process/supervisor.h"
+#include "real/process/waiting_file.h"
 #include "real/tls/node_tls.h"
 
 namespace plumbline::process {
@@ -104,21 +106,28 @@ startup::Plan plan_of(ReplicaSettings& settings) {
           .forces_new_cluster = settings.naming && settings.naming->forces_new_cluster};
 }
 
+JoiningHost::JoiningHost(const ReplicaSettings& settings)
+    : given_(settings), waiting_(std::make_shared<WaitingFile>(settings.data)) {}
+
 std::optional<directory::Contents> JoiningHost::read_directory() {
   const auto view = real::DirectoryView::open(given_.data, log::read_owner);
-  const auto found = view ? directory::read_contents(view->place()) : view.error();
+  auto found = view ? directory::read_contents(view->place()) : view.error();
   // The node reports any other error when it opens the directory.
   if (!found) return directory::Contents{.has_data = found.error().code != Errc::kNotFound};
-  if (found->has_data &&
-      !real::DirectoryLock::acquire_existing(given_.data, /*is_exclusive=*/false))
-    return std::nullopt;
+  if (!found->has_data) return *found;
+  const auto lock = real::DirectoryLock::acquire_existing(given_.data, /*is_exclusive=*/false);
+  if (!lock) return std::nullopt;
+  // A `plumbd init` that has failed may have removed its files just before it gave up the lock.
+  found = directory::read_contents(view->place());
+  if (!found) return directory::Contents{.has_data = true};
+  found->is_unfinished = startup::is_unfinished(*view->place().store);
   return *found;
 }
 
 Status JoiningHost::run_outside(Purpose purpose, const Task& task) {
   const Contacts contacts = given_.joining.value_or(Joining()).contacts;
-  real::AsioWorldOptions options{.self = given_.options.log.identity.node,
-                                 .cluster = given_.cluster};
+  real::AsioWorldOptions options{
+      .self = given_.options.log.identity.node, .cluster = given_.cluster, .kind = given_.store};
   std::vector<Address> listens;
   if (purpose == Purpose::kJoin) {
     Status usable = contacts.servers.empty()
@@ -132,8 +141,14 @@ Status JoiningHost::run_outside(Purpose purpose, const Task& task) {
   const Result<real::Encryption> own = given_.bootstrap.waits() ? encryption() : real::Encryption();
   if (!own) return own.error();
   options.encryption = *own;
-  return run_without_node(std::move(options), contacts, given_.tls, listens, task);
+  Status done = run_without_node(std::move(options), contacts, given_.tls, listens, task);
+  waiting_->remove();
+  return done;
 }
+
+void JoiningHost::leave_status(const wire::Status& status) { waiting_->write(status); }
+
+std::optional<wire::Status> JoiningHost::read_waiting_status() { return waiting_->read(); }
 
 void JoiningHost::report_waiting(const std::string& line) {
   log_waiting(given_.bootstrap.waits(), line);

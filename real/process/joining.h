@@ -1,6 +1,8 @@
 #pragma once
 
 #include <functional>
+#include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -46,14 +48,18 @@ struct ReplicaSettings;
 // It refers to the settings.
 startup::Plan plan_of(ReplicaSettings& settings);
 
+class WaitingFile;
+
 // What plumbd offers to a member before that has its directory.
 class JoiningHost : public startup::Host {
  public:
-  explicit JoiningHost(const ReplicaSettings& settings) : given_(settings) {}
+  explicit JoiningHost(const ReplicaSettings& settings);
 
   std::optional<directory::Contents> read_directory() override;
   Status run_outside(Purpose purpose, const Task& task) override;
   void report_waiting(const std::string& line) override;
+  void leave_status(const wire::Status& status) override;
+  std::optional<wire::Status> read_waiting_status() override;
 
  protected:
   // Of the node's own ports.
@@ -61,6 +67,7 @@ class JoiningHost : public startup::Host {
 
  private:
   const ReplicaSettings& given_;
+  std::shared_ptr<WaitingFile> waiting_;
 };
 
 // Adds the node to the Raft group, and completes its settings. A node whose address the group has

@@ -2,12 +2,14 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 
 #include "nodes/base/host.h"
 #include "nodes/log/owner.h"
 #include "real/asio/address.h"
 #include "real/asio/directory_view.h"
+#include "real/asio/server_name.h"
 #include "real/process/node_flags.h"
 #include "real/process/stores/table.h"
 
@@ -73,6 +75,18 @@ Address reachable_address(Address listens) {
   if (is_any_host(listens.host) && ::gethostname(name.data(), name.size() - 1) == 0)
     listens.host = name.data();
   return listens;
+}
+
+Status refuse_wildcard(const char* flag, const Address& given, const Address& own,
+                       const std::vector<std::string>& join_to, const char* remedy) {
+  const auto has_name = [&](const std::string& text) {
+    const Result<real::ServerName> server = real::parse_server(text);
+    return server && server->address.host == own.host && !is_any_host(own.host);
+  };
+  if (!is_any_host(given.host) || std::ranges::any_of(join_to, has_name)) return {};
+  return invalid(
+      std::string(flag) + " has the wildcard " + text_of(given) +
+      ", but the other nodes need an address at which they reach this one; give it with " + remedy);
 }
 
 Result<std::string> own_peer(std::uint32_t node, const std::string& listens) {

@@ -22,6 +22,11 @@ Status refuse_missing(const std::vector<std::pair<const char*, bool>>& flags);
 std::optional<directory::Owner> owner_of_directory(const std::string& path);
 // The name of this machine replaces 0.0.0.0.
 Address reachable_address(Address listens);
+// For an empty node that gives its address to a cluster. `given` is the value of `flag`, and the
+// node would announce `own`. A wildcard stands for the name of the machine only if `join_to` has
+// that name, because several machines may have one name, or a name that only they resolve.
+Status refuse_wildcard(const char* flag, const Address& given, const Address& own,
+                       const std::vector<std::string>& join_to, const char* remedy);
 // The value of --peer for this node alone. `listens` is that of --listen-peers.
 Result<std::string> own_peer(std::uint32_t node, const std::string& listens);
 

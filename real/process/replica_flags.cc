@@ -131,6 +131,18 @@ replica::ReplicaOptions to_options(const ReplicaFlags& flags,
   return options;
 }
 
+// A node with data stays at the address that its cluster has for it.
+Status check_new_address(const ReplicaFlags& given, const std::optional<Joining>& joining,
+                         const std::map<NodeId, Address>& book, const Address& own,
+                         const Address& listens) {
+  if (!joining || joining->has_data || (given.join_to.empty() && book.size() == 1)) return {};
+  if (!given.peers.empty() && !given.has_default_peers)
+    return refuse_wildcard("--peer", own, own, {},
+                           "--peer N=HOST:PORT, and keep the wildcard in --listen-peers");
+  return refuse_wildcard("--listen-peers", listens, own, given.join_to,
+                         "--listen-peers HOST:PORT, or add --node N --peer N=HOST:PORT");
+}
+
 void add_store_flag(CLI::App& command, std::string& store) {
   std::vector<std::string> names;
   std::string help = "kind of store: ";
@@ -332,6 +344,9 @@ Result<ReplicaSettings> understand(const ReplicaFlags& given) {
   const auto listen_peers =
       parse_listen_peers(flags.listen_peers, book, NodeId(flags.node), flags.may_be_public());
   if (!listen_peers) return listen_peers.error();
+  const Status reachable =
+      check_new_address(given, *joining, book, book.at(NodeId(flags.node)), *listen_peers);
+  if (!reachable) return reachable.error();
   const auto listen = parse_listen("--listen", flags.listen, flags.may_be_public());
   if (!listen) return listen.error();
   if (Status woven = select_plant(flags.plant); !woven) return woven.error();

@@ -110,7 +110,8 @@ Result<real::Encryption> ReplicaProcess::encryption() {
 }
 
 Status ReplicaProcess::open_directory() {
-  if (settings_.joining) settings_.cluster = settings_.options.log.identity.cluster;
+  if (settings_.joining || settings_.bootstrap.is_init)
+    settings_.cluster = settings_.options.log.identity.cluster;
   if (is_first_ && kind_.complete != nullptr) {
     if (Status done = kind_.complete(settings_, tls_.encryption().peers); !done) return done;
   }
@@ -138,6 +139,7 @@ Status ReplicaProcess::add_network(real::AsioWorldOptions& options) {
   if (!own) return own.error();
   options.encryption = *own;
   options.serves_nodes = true;
+  options.kind = settings_.store;
   options.listen = settings_.listen_peers;
   options.book = settings_.book;
   options.on_halt = [this, self](const std::string& reason) {

@@ -175,7 +175,7 @@ Status open_and_run(const SalvageFlags& flags) {
     Status done = directory::confirm_cluster(Yield::never(), *view->place().store);
     if (done)
       print_now("The cluster in " + flags.data +
-                " now serves, whichever other cluster calls it.\n");
+                " now serves, whichever nodes are missing or call it.\n");
     return done;
   }
   const bool recovers = flags.command == SalvageFlags::Command::kRecover;
@@ -210,7 +210,7 @@ void add_salvage_commands(CLI::App& app, SalvageFlags& flags) {
                  "first take back the data that the node has set aside")
       ->needs("--accept-loss");
   add(SalvageFlags::Command::kConfirm, "confirm",
-      "Let a cluster serve although another one expects a member at its address")
+      "Let a cluster serve that waits for its nodes, or that another one calls")
       ->get_option("DIRECTORY")
       ->description("data directory of the node that refuses clients; it may run");
 }

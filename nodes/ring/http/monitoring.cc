@@ -1,10 +1,12 @@
 #include "nodes/ring/http/monitoring.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <string>
 
 #include "nodes/base/why.h"
+#include "nodes/service/directory/listed_nodes.h"
 
 namespace plumbline::ring {
 namespace {
@@ -71,6 +73,11 @@ void add_monitoring(service::Front& front, World& world, const Node& node) {
     return describe_second_ring(node.options(), node.peers().rival()).detail;
   };
   front.refuse_while(refusal, {"/status", "/ring", "/peer"});
+  const auto hold = [&node]() -> service::Problem {
+    const std::optional<std::string> awaited = node.peers().find_awaited();
+    return awaited ? "this node " + directory::describe_wait(*awaited) : awaited;
+  };
+  front.hold_while(hold, {"/peer/", "/members", "/addresses", "/updateMe"});
   front.probes().add(
       {"quorum", [&world, &node](Yield& yield) { return check_quorum(yield, world, node); }});
   front.probes().add({.name = "disk_space",

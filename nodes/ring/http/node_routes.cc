@@ -68,6 +68,7 @@ void add_troubles(Node& node, json& status) {
   if (node.local().is_restored()) status["restored"] = true;
   if (node.local().is_created()) status["created"] = true;
   if (node.peers().rival() != 0) status["rival"] = hex16(node.peers().rival());
+  if (const auto awaited = node.peers().find_awaited()) status["awaited"] = *awaited;
   for (const std::uint64_t ring : node.peers().other_rings())
     status["other_rings"].push_back(hex16(ring));
   if (!node.local().abandoned().empty()) status["aside"] = node.local().abandoned();
@@ -91,8 +92,9 @@ Response get_status(Yield& /*yield*/, Node& node, const Request& /*request*/) {
   const LocalKVRepo& local = node.local();
   if (local.stamp() == 0) {
     Response refusal = refuse(503, no_ring_yet());
-    refusal.body = dump_json(
-        json{{"message", no_ring_yet()}, {"waiting_node", node.options().self.node.value}});
+    json body{{"message", no_ring_yet()}, {"waiting_node", node.options().self.node.value}};
+    if (node.membership().may_have_ring()) body["may_have_ring"] = true;
+    refusal.body = dump_json(body);
     return refusal;
   }
   const quorum::Owners& owners = local.layout().ranges().front().plan.readers;

@@ -47,6 +47,11 @@ struct Side {
     return origin.cause() == wire::Origin::BY_DEFAULT &&
            (has_left(/*at_same_address=*/false) || has_left(/*at_same_address=*/true));
   }
+  // `plumbd init` has created it empty, and it has accepted no write.
+  bool has_nothing() const {
+    return origin.cause() == wire::Origin::BY_COMMAND &&
+           std::ranges::none_of(reports, &std::string::empty, &Report::awaited);
+  }
 
   const Report* best = nullptr;
   wire::Origin origin;
@@ -76,6 +81,10 @@ class Doctor {
   Diagnosis run() {
     for (const Report& one : reports_) one.waits_for.empty() ? examine(one) : examine_waiting(one);
     for (const Report* const one : side_.reports) examine_callers(*one);
+    // This may end the doubts of the nodes that wait.
+    std::ranges::stable_partition(result_.findings, [](const Finding& one) {
+      return one.advice.action == Action::kUndoInit;
+    });
     const auto is_in = [this](const Report& one) { return is_member(one.node); };
     result_.has_member = best().members.empty() || std::ranges::any_of(reports_, is_in);
     // A node that has left does not know where the members are now.
@@ -84,6 +93,12 @@ class Doctor {
       const bool is_followed = node == best().leader;
       if (std::ranges::count(reports_, node, &Report::node) != 0 || is_followed) continue;
       add({name_of(node) + " does not answer", "", {Action::kStart, node}, do_without(node)});
+    }
+    result_.awaits_members = !best().awaited.empty();
+    if (result_.awaits_members) {
+      add({"the cluster of " + name_of(best().node) + " at " + best().server + " " + best().awaited,
+           best().server,
+           {Action::kStartListed, best().node}});
     }
     if (best().discovery_lacks_record) {
       result_.findings.insert(result_.findings.begin(),
@@ -110,7 +125,8 @@ class Doctor {
   // Otherwise only the operator knows which of the two stores is to go on.
   bool is_surely_astray(const Report& one) const {
     const Side other = side_of(one.store);
-    return !other.is_named || (other.rival == result_.store && side_.rival == 0);
+    return !other.is_named || other.has_nothing() ||
+           (other.rival == result_.store && side_.rival == 0);
   }
 
   void examine_callers(const Report& one) {
@@ -137,7 +153,8 @@ class Doctor {
       return add({name_of(one.node) + " runs a second time, at " + one.server,
                   one.server,
                   {Action::kStop, one.node}});
-    const Action otherwise = result_.store == 0 ? Action::kInit : Action::kWait;
+    const Action alone = one.may_have_cluster ? Action::kReachPeers : Action::kInit;
+    const Action otherwise = result_.store == 0 ? alone : Action::kWait;
     add({"the node at " + one.server + " waits: " + one.waits_for, one.server,
          is_misled ? Advice{Action::kJoinAgain, one.node, best().server}
                    : Advice{one.needs_identity ? Action::kExpectCluster : otherwise, one.node}});
@@ -186,6 +203,7 @@ class Doctor {
   }
 
   Advice way_back(const Report& stray) const {
+    if (side_of(stray.store).has_nothing()) return {Action::kUndoInit, stray.node};
     if (!is_member(stray.node) || has_double(stray)) return {Action::kStop, stray.node};
     // No member calls it at its present address, so an empty node would found a store again.
     const bool is_unknown = !best().addresses.empty() && !best().addresses.contains(stray.node);
@@ -275,7 +293,8 @@ std::uint64_t choose_store(const std::vector<Report>& reports) {
     const bool is_second = std::ranges::any_of(
         sides, [&](const auto& other) { return side.is_second_to(other.second); });
     const bool is_asked_for = side.origin.cause() >= wire::Origin::ON_PURPOSE;
-    return std::tuple(side.is_named, !is_second, side.has_quorum, side.nodes.size(), is_asked_for);
+    return std::tuple(side.is_named, !is_second, !side.has_nothing(), side.has_quorum,
+                      side.nodes.size(), is_asked_for);
   };
   return sides.empty() ? 0 : std::ranges::max_element(sides, {}, rank)->first;
 }

@@ -27,6 +27,7 @@ struct Diagnosis {
   bool has_member = true;   // a member has answered
   std::vector<Finding> findings = {};
   std::vector<std::string> remarks = {};  // that need no action for the store's sake
+  bool awaits_members = false;            // the store is new, and refuses clients until they join
 };
 
 // The named servers decide. If they have several stores, this is the likeliest one.

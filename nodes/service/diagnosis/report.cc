@@ -53,6 +53,8 @@ Report report_of(std::string server, const wire::Status& status) {
   report.other_stores = {status.other_stores().begin(), status.other_stores().end()};
   if (status.role() == "waiting") report.waits_for = status.waits_for();
   report.needs_identity = status.needs_identity();
+  report.may_have_cluster = status.may_have_cluster();
+  report.awaited = status.awaited();
   return report;
 }
 
@@ -64,7 +66,8 @@ std::optional<Report> report_of_ring(std::string server, std::string_view text) 
                     .node = NodeId(status.at("waiting_node").get<std::uint32_t>()),
                     .is_of_ring = true,
                     .data = Report::Data::kNone,
-                    .waits_for = "it has no ring yet, and its log has the reason"};
+                    .waits_for = "it has no ring yet, and its log has the reason",
+                    .may_have_cluster = status.contains("may_have_ring")};
     }
     Report report{.server = std::move(server),
                   .node = NodeId(status.at("node").get<std::uint32_t>()),
@@ -78,6 +81,7 @@ std::optional<Report> report_of_ring(std::string server, std::string_view text) 
     report.origin.set_cause(status.contains("restored") ? wire::Origin::ON_PURPOSE
                                                         : wire::Origin::BY_DEFAULT);
     if (status.contains("created")) report.origin.set_cause(wire::Origin::BY_COMMAND);
+    report.awaited = status.value("awaited", "");
     report.rival = parse_hex16(status.value("rival", "")).value_or(0);
     for (const nlohmann::json& other : status.value("other_rings", nlohmann::json::array()))
       report.other_stores.insert(parse_hex16(other.get<std::string>()).value_or(0));

@@ -52,6 +52,9 @@ struct Report {
   // Why an empty node has not joined yet. Its `node` may be zero.
   std::string waits_for = {};
   bool needs_identity = false;
+  bool may_have_cluster = false;  // a peer answers it
+  // What its new cluster waits for, as the rest of a sentence; empty: it serves.
+  std::string awaited = {};
 };
 
 Report report_of(std::string server, const wire::Status& status);

@@ -36,6 +36,7 @@ struct Contents {
   // files of a map and of a discovery look alike, so their kind is unknown.
   Owner of_data = {.store = ""};
   bool has_log = false;
+  bool is_unfinished = false;  // set by the host of a member: startup::is_unfinished()
 
   // By the best of these three sources.
   const Owner& owner() const { return identity ? identity->owner : spare ? spare->owner : of_data; }

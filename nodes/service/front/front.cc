@@ -48,6 +48,23 @@ void Front::refuse_while(std::function<Problem()> refusal, std::vector<std::stri
   probes_.add({.name = "cluster", .run = [this](Yield&) { return refusal_(); }, .is_quiet = true});
 }
 
+void Front::hold_while(std::function<Problem()> hold, std::vector<std::string> open) {
+  PLUMB_ASSERT(refusal_ && !ports_.front().is_complete, "refuse_while() comes first");
+  hold_ = std::move(hold);
+  open_in_hold_ = std::move(open);
+  open_in_hold_.insert(open_in_hold_.end(), {"/grpc.", "/plumbctl/v1/nodes"});
+  add_metrics([this](MetricsText& text) {
+    text.gauge("plumbline_waits_for_members", "1 while the node waits for its cluster to form.")
+        .add(hold_().has_value());
+  });
+}
+
+Problem Front::find_hold(std::string_view path) const {
+  const Problem why = hold_ ? hold_() : Problem();
+  const auto opens = [path](const std::string& prefix) { return path.starts_with(prefix); };
+  return why && std::ranges::none_of(open_in_hold_, opens) ? why : Problem();
+}
+
 // This waits for the first connection. So the store's routes come first, and calls that the store's
 // wrappers refuse are counted.
 void Front::complete(Port& port) {
@@ -57,8 +74,10 @@ void Front::complete(Port& port) {
   add_reflection(port.grpc);
   add_grpc_routes(world_, port.http, port.grpc);
   if (refusal_) {
-    port.grpc.wrap([this](Yield&, http2::ServerCall&, const auto& next) -> http2::GrpcStatus {
-      if (const Problem why = refusal_()) return {http2::GrpcCode::kUnavailable, *why};
+    port.grpc.wrap([this](Yield&, http2::ServerCall& call, const auto& next) -> http2::GrpcStatus {
+      Problem why = refusal_();
+      if (!why) why = find_hold(call.method());
+      if (why) return {http2::GrpcCode::kUnavailable, *why};
       return next();
     });
   }
@@ -123,7 +142,8 @@ std::optional<http1::Response> Front::refuse_other_store(const http1::Request& r
 }
 
 std::optional<http1::Response> Front::refuse_client(const http1::Request& request) const {
-  const Problem why = refusal_ ? refusal_() : Problem();
+  Problem why = refusal_ ? refusal_() : Problem();
+  if (!why) why = find_hold(request.path);
   if (!why || http1::is_probe(request.path) || std::ranges::count(open_paths_, request.path) != 0)
     return std::nullopt;
   http1::Response response = refuse(503, *why);

@@ -69,6 +69,10 @@ class Front {
   // While `refusal` returns a problem, the node is not ready, and serves only the front's own
   // routes and the `open_paths`. REQUIRES: no connection was served yet.
   void refuse_while(std::function<Problem()> refusal, std::vector<std::string> open_paths = {});
+  // The same for a new cluster that waits for its members. The node stays ready, because a script
+  // may start the next node only then. It serves the paths and methods that begin with one of
+  // `open`.
+  void hold_while(std::function<Problem()> hold, std::vector<std::string> open);
   void add_metrics(Report report) { reports_.push_back(std::move(report)); }
   // Adds the probes, /version and /metrics to a server that is not one of a port.
   void add_routes(http1::Server& http);
@@ -96,6 +100,7 @@ class Front {
   std::optional<http1::Response> refuse_origin(const http1::Request& request) const;
   std::optional<http1::Response> refuse_other_store(const http1::Request& request) const;
   std::optional<http1::Response> refuse_client(const http1::Request& request) const;
+  Problem find_hold(std::string_view path) const;
   http1::Response refuse(int status, const std::string& why) const;
   void accept(Yield& yield, Listener& listener, Clients& clients, Port& port);
 
@@ -111,6 +116,8 @@ class Front {
   std::function<Problem()> refusal_;
   std::vector<std::string> open_paths_;
   bool is_stopping_ = false;
+  std::function<Problem()> hold_;
+  std::vector<std::string> open_in_hold_;
 };
 
 }  // namespace plumbline::service

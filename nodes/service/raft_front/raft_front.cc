@@ -12,12 +12,28 @@ namespace {
 // A leader that is replaced sooner may not be counted.
 constexpr Duration kLookAtLeaderEvery = milliseconds(250);
 
+void hold_for_members(Front& front, const replica::ReplicaOptions& options) {
+  // With these, an operator gets a token and adds the members.
+  front.hold_while(options.hold,
+                   {"/etcdserverpb.Cluster/", "/etcdserverpb.Auth/Authenticate",
+                    "/etcdserverpb.Maintenance/Status", "/v3/cluster/", "/v3/auth/authenticate"});
+  // If another cluster calls the node, a load balancer must send the clients to that one.
+  const auto check = [&options](Yield&) {
+    Problem why = options.hold();
+    wire::Status status;
+    if (why) options.describe(status);
+    return status.other_stores().empty() ? Problem() : why;
+  };
+  front.probes().add({.name = "members", .run = check, .is_quiet = true});
+}
+
 }  // namespace
 
 RaftFront::RaftFront(World& world, replica::Group& group, FrontOptions options,
                      const std::string& error_prefix)
     : Front(world, group.options().store, std::move(options)), world_(world), group_(group) {
   if (group.options().refusal) refuse_while(group.options().refusal);
+  if (group.options().hold) hold_for_members(*this, group.options());
   add_raft_checks(probes(), world, group, error_prefix);
   set_identity([&group] {
     return http1::NamedStore{group.identity().value, group.is_on_purpose()};

@@ -50,12 +50,18 @@ Result<std::uint64_t> choose_cluster(const std::vector<Contact>& contacts, std::
   std::size_t unknown = 0;
   for (const Contact& one : contacts) {
     if (one.cluster != 0 || only.knows.contains(one.address)) continue;
-    if (!one.answers)
-      return doubt(found + ", but " + one.address + " does not answer, and may have another");
-    if (2 * ++unknown >= contacts.size())
-      return doubt(found + ", but that does not know the node at " + one.address);
+    if (2 * ++unknown < contacts.size()) continue;
+    return doubt(found + (one.answers
+                              ? ", but that does not know the node at " + one.address
+                              : ", but " + one.address + " does not answer, and may have another"));
   }
   return only.cluster;
+}
+
+Error refuse_init(const std::string& found) {
+  return {Errc::kInvalid, found +
+                              "; start this node so that it joins, or first stop that cluster, or "
+                              "leave its addresses out of this command"};
 }
 
 }  // namespace plumbline::startup

@@ -24,8 +24,11 @@ struct Contact {
 // only one that answers, or the only one with a seat for it. Zero: no cluster has answered.
 //
 // Its own cluster may be down, or lack its volumes. So if the node `is_cautious`, it becomes a new
-// member only of a cluster that knows most of the contacts, and all silent ones. Errors: kRefused.
+// member only of a cluster that knows most of the contacts. Errors: kRefused.
 Result<std::uint64_t> choose_cluster(const std::vector<Contact>& contacts, std::uint64_t expected,
                                      bool is_cautious);
+
+// For a `plumbd init` that has `found` a peer that is not silent.
+Error refuse_init(const std::string& found);
 
 }  // namespace plumbline::startup

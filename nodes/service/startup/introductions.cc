@@ -31,6 +31,7 @@ void Introductions::complete(replica::ReplicaOptions& options) {
   options.greeted = [this] { return finder_.greeted(); };
   options.origin = [this] { return origin_.origin(); };
   options.refusal = [this] { return origin_.refusal(); };
+  options.hold = [this] { return origin_.hold(); };
   options.describe = [this, more = options.describe](wire::Status& status) {
     origin_.describe(status);
     if (more) more(status);

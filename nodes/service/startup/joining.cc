@@ -1,6 +1,7 @@
 #include "nodes/service/startup/joining.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <tuple>
 #include <utility>
@@ -21,6 +22,8 @@ constexpr Duration kStatusPatience = seconds(2);
 // A node with data needs no answer, so a machine that is down must not delay its start for long.
 constexpr Duration kHintPatience = seconds(1);
 constexpr Duration kChangePatience = seconds(5);
+// A proxy whose node is down closes a connection within this time.
+constexpr Duration kProxyClosesWithin = milliseconds(300);
 
 constexpr const char* kNoLeader = "it has no leader; a majority of its members must run";
 
@@ -37,6 +40,8 @@ struct Probed {
   std::string address;  // as the command has it
   Address route;
   Result<wire::Status> status = Errc::kRefused;
+  bool is_late = false;  // the time for the answer has passed
+  bool fails_handshake = false;
 };
 
 // All at once.
@@ -47,8 +52,9 @@ std::vector<Probed> ask_servers(Yield& yield, World& world, std::vector<Probed> 
   for (Probed& one : *all) {
     world.tasks.spawn("ask for status", [all, ended, &one, &world, patience](Yield& own) {
       const client::Server server{NodeId(), one.route};
-      one.status = client::Admin(world, {.servers = {server}})
-                       .ask_status(own, server, world.clock.now() + patience);
+      const Instant end = world.clock.now() + patience;
+      one.status = client::Admin(world, {.servers = {server}}).ask_status(own, server, end);
+      one.is_late = world.clock.now() >= end;
       ended->push(true);
     });
   }
@@ -87,6 +93,8 @@ class GroupJoin {
       servers.push_back({text_of(one), request_.route(node, one)});
     servers =
         ask_servers(yield, world, servers, request_.has_data ? kHintPatience : kStatusPatience);
+    if (request_.fails_handshake) find_failed_handshakes(yield, world, servers);
+    if (request_.has_data && request_.fails_handshake) return check_has_no_peer(servers);
     if (request_.has_data) {
       for (const Probed& one : servers) {
         if (one.cluster() != 0) note_contact(*one.status);
@@ -104,6 +112,38 @@ class GroupJoin {
   }
 
  private:
+  void find_failed_handshakes(Yield& yield, World& world, std::vector<Probed>& servers) const {
+    for (Probed& one : servers) {
+      const Result<Address> address = parse_address(one.address);
+      if (one.status || one.is_late || !address || !request_.fails_handshake(yield, *address))
+        continue;
+      // The node may have started between the two calls.
+      one = ask_servers(yield, world, {one}, kHintPatience).front();
+      one.fails_handshake = !one.status && !one.is_late;
+    }
+  }
+
+  // Only silence, and an empty node that waits too, leave room for a new cluster.
+  Status check_has_no_peer(const std::vector<Probed>& servers) const {
+    for (const Probed& one : servers) {
+      std::string found;
+      if (one.fails_handshake) {
+        found =
+            "a node at " + one.address + " fails the handshake (" + one.status.error().detail + ")";
+      } else if (is_of_other_kind(one)) {
+        found = one.address + " is of the kind " + one.status->store() + ", not " + request_.store;
+      } else if (one.cluster() != 0) {
+        found =
+            "the cluster " + hex16(one.cluster()) + " runs already, with a node at " + one.address;
+      } else if (one.status && one.status->role() != "waiting") {
+        found = "the node at " + one.address + " belongs to a cluster, or is about to create one";
+      }
+      if (!found.empty())
+        return Error{.code = Errc::kRefused, .detail = found, .advice = AdviceAction::kReachPeers};
+    }
+    return {};
+  }
+
   void note_contact(const wire::Status& status) {
     if (joined_.contact) joined_.others.push_back(*joined_.contact);
     joined_.contact = {NodeId(status.node()), ReplicaId(status.replica()),
@@ -119,7 +159,7 @@ class GroupJoin {
   }
 
   Contact contact_of(const Probed& server) const {
-    Contact contact{server.address, server.status.ok()};
+    Contact contact{server.address, server.status.ok() || server.fails_handshake};
     if (!server.status || is_of_other_kind(server)) return contact;
     const wire::Status& status = *server.status;
     contact.cluster = server.cluster();
@@ -151,12 +191,11 @@ class GroupJoin {
 
   Error why_no_cluster(const std::vector<Probed>& servers) const {
     if (request_.waits) {
+      if (const Status alone = check_has_no_peer(servers); !alone) return alone.error();
       std::string why = servers.empty() ? "its directory is empty, and it has no --join-to"
                                         : "its directory is empty, and no cluster answers";
       for (const Probed& one : servers) {
         if (!one.status) why += " (" + one.address + ": " + one.status.error().detail + ")";
-        if (is_of_other_kind(one))
-          why += " (" + one.address + " is of the kind " + one.status->store() + ")";
       }
       return {.code = Errc::kRefused, .detail = why, .advice = AdviceAction::kInit};
     }
@@ -194,7 +233,12 @@ class GroupJoin {
       return try_again(
           "a member is older than 0.3.0, or has never run; upgrade, start or remove that member");
     const Result<Address> peer = parse_address(addresses_of(leader_.node()).for_nodes());
-    if (!peer || !is_loopback_host(peer->host) || is_loopback_host(own_.host)) return {};
+    if (!peer || is_loopback_host(own_.host)) return {};
+    if (is_any_host(peer->host)) {
+      return invalid("its leader has the wildcard " + text_of(*peer) +
+                     " as its address; start that node again with --peer N=HOST:PORT");
+    }
+    if (!is_loopback_host(peer->host)) return {};
     return invalid("its leader listens for nodes only at " + text_of(*peer) +
                    "; start that node again with --listen-peers HOST:PORT");
   }
@@ -279,6 +323,26 @@ class GroupJoin {
 };
 
 }  // namespace
+
+// A node waits for its caller to speak first.
+bool fails_handshake(Yield& yield, World& world, const Address& server) {
+  struct Call {
+    bool has_node = false;
+    fiber::Event ended;
+  };
+  const auto call = std::make_shared<Call>();
+  const TaskId task = world.tasks.spawn("look for node", [call, &world, server](Yield& own) {
+    const auto stream = world.streams.connect(own, server);
+    call->has_node = stream.ok();
+    std::array<char, 1> byte{};
+    const Result<std::size_t> got = stream ? (*stream)->read(own, byte) : stream.error();
+    call->has_node = got ? *got != 0 : got.error().reason == Error::Reason::kTls;
+    call->ended.set();
+  });
+  if (!call->ended.wait_until(yield, world.tasks, world.clock.now() + kProxyClosesWithin))
+    world.tasks.cancel(task);
+  return call->has_node;
+}
 
 Status repeat_join(Yield& yield, World& world, Duration patience, const Attempt& attempt,
                    const std::function<void(const std::string&)>& inform) {

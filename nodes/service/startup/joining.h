@@ -26,6 +26,10 @@ inline constexpr Duration kWithoutEnd = seconds(3'000'000'000);  // with --no-bo
 Status repeat_join(Yield& yield, World& world, Duration patience, const Attempt& attempt,
                    const std::function<void(const std::string&)>& inform);
 
+// For a server that has just ended a call without an answer. Returns whether a node is there that
+// fails the handshake. Otherwise nothing listens, or a proxy does whose node is down.
+bool fails_handshake(Yield& yield, World& world, const Address& server);
+
 struct JoinRequest {
   std::vector<Address> servers;  // where the store serves clients
   std::string store;             // its kind
@@ -39,6 +43,9 @@ struct JoinRequest {
   // Without `servers`, it calls these nodes at their ports for peers.
   Book peers = {};
   Route route = {};
+  // Runs fails_handshake(), for a node that must know whether its peers are silent. With
+  // `has_data`, the attempt then fails if any of them may have a cluster.
+  std::function<bool(Yield&, const Address&)> fails_handshake = {};
 };
 
 // What a node has learned from the servers.

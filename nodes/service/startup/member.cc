@@ -55,6 +55,7 @@ Result<wire::OriginFile> Member::prepare(const Host::Ports& ports) {
   Occasion occasion{listen, plan_.backup, [this] { return host_.restore(); }};
   if (plan_.joined.contact && plan_.joined.contact->identity == options.joined_store)
     occasion.joined = plan_.joined.origin;
+  occasion.listed = listed_by(plan_);
   if (plan_.forces_new_cluster)
     occasion.force_new_cluster = [this] { return host_.force_new_cluster(); };
   if (const Address& own = plan_.book.at(ports.world.self); own.port != 0)

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "nodes/replica/replica.h"
+#include "nodes/service/directory/listed_nodes.h"
 #include "nodes/service/directory/start.h"
 #include "nodes/service/startup/introductions.h"
 
@@ -53,6 +54,9 @@ class Host {
   }
   // The node has no number yet.
   virtual void report_waiting(const std::string& /*line*/) {}
+  // From a node that waits on its directory, to a `plumbd init` that runs there meanwhile.
+  virtual void leave_status(const wire::Status& /*status*/) {}
+  virtual std::optional<wire::Status> read_waiting_status() { return std::nullopt; }
 
   // Opens the directory and the port for peers, as the plan has them now.
   virtual Result<Ports> open() = 0;
@@ -102,12 +106,15 @@ class Member {
   replica::Group* group_ = nullptr;
 };
 
+// The nodes of --join-to, or those of --peer and the peers file if they are more.
+directory::ListedNodes listed_by(const Plan& plan);
+
 // Step 1 alone. It returns at once for a node that may create a cluster.
 Status find_cluster(Plan& plan, Host& host);
 
 // `plumbd init`: writes a new cluster into the empty directory, with this node as its only member
 // and with the plan's backup, if any. Returns its identity. After an error, the directory is as
-// before.
+// before. If a node waits on the directory, its number and what it has found count too.
 Result<std::uint64_t> create_cluster(Plan& plan, Host& host);
 
 }  // namespace plumbline::startup

@@ -131,6 +131,8 @@ class Preparation {
       return ignore("--restore, because the store of that backup runs, and has newer data");
     if (has_acted || callers.have_quorum) return refuse_fork("--restore");
     replica::begin_on_purpose(file_);
+    // Several first members need a majority to elect a leader anyway.
+    if (options_.members.size() == 1) await_listed(*file_.mutable_origin(), occasion_.listed);
     file_.set_created_at(here());
     is_empty_ = false;
     const Status saved = save();
@@ -159,8 +161,11 @@ class Preparation {
       origin.clear_since();
       if (options_.joined_store) origin = occasion_.joined;
     }
-    if (origin.cause() != wire::Origin::UNKNOWN && origin.since() == 0)
+    if (origin.cause() != wire::Origin::UNKNOWN && origin.since() == 0) {
       origin.set_since(world_.clock.wall().ns);
+      // Only `plumbd init` records a store before its first start, and it may have had no list.
+      if (!is_empty_ && file_.store() != 0) await_listed(origin, occasion_.listed);
+    }
     if (file_.has_origin() || origin.ByteSizeLong() != 0) *file_.mutable_origin() = origin;
   }
 
@@ -189,6 +194,17 @@ class Preparation {
 };
 
 }  // namespace
+
+void await_listed(wire::Origin& origin, const directory::ListedNodes& listed) {
+  if (listed.count == 0) return;
+  origin.set_listed(listed.count);
+  origin.mutable_listed_others()->Assign(listed.others.begin(), listed.others.end());
+}
+
+bool is_unfinished(Disk& store) {
+  return replica::read_origin_file(Yield::never(), store).is_restoring() &&
+         replica::check_has_no_log(store);
+}
 
 Callers listen_for_callers(Yield& yield, World& world, const replica::ReplicaOptions& options) {
   const Duration timeout = options.raft.election_timeout;

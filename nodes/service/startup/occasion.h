@@ -6,6 +6,7 @@
 
 #include "nodes/machine/machine.h"
 #include "nodes/replica/options.h"
+#include "nodes/service/directory/listed_nodes.h"
 #include "nodes/world/world.h"
 
 // Flags for one occasion: --restore and --force-new-cluster. They act once, however long they stay
@@ -30,7 +31,14 @@ struct Occasion {
   std::function<Status()> force_new_cluster = {};  // absent without that flag
   std::string address = {};  // of the node, for peers; empty if the kernel chooses its port
   wire::Origin joined = {};  // of the store that the node has just joined
+  directory::ListedNodes listed = {};  // by its command
 };
+
+// The new cluster is to wait for these nodes, if there are any.
+void await_listed(wire::Origin& origin, const directory::ListedNodes& listed);
+
+// Whether `plumbd init` or a restore has begun in this store, and has not written the log.
+bool is_unfinished(Disk& store);
 
 // Comes before each start of a node, and blocks the thread for the disk. Returns what the file
 // `origin` has now. Errors: a line for the operator.

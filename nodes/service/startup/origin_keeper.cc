@@ -1,11 +1,13 @@
 #include "nodes/service/startup/origin_keeper.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "nodes/raft/membership.h"
 #include "nodes/replica/origin_file.h"
 #include "nodes/replica/stamp_codec.h"
+#include "nodes/service/directory/listed_nodes.h"
 
 namespace plumbline::startup {
 namespace {
@@ -17,9 +19,10 @@ constexpr Duration kStrangerIsGoneAfter = seconds(3);
 }  // namespace
 
 wire::Origin join_origins(const wire::Origin& own, const wire::Origin& other) {
-  const bool knows_more =
-      other.cause() != own.cause() ? other.cause() > own.cause() : other.since() < own.since();
-  return knows_more ? other : own;
+  if (other.cause() != own.cause()) return other.cause() > own.cause() ? other : own;
+  if (other.since() != own.since()) return other.since() < own.since() ? other : own;
+  // A cluster that has served never waits for its listed nodes again.
+  return other.listed() == 0 ? other : own;
 }
 
 bool must_give_way(const wire::Origin& own, const raft::Configuration& members, NodeId from,
@@ -58,7 +61,31 @@ std::optional<std::string> OriginKeeper::refusal() const {
   return "this node " + directory::describe_rival(rival(), world_.self, {});
 }
 
+std::optional<std::string> OriginKeeper::find_awaited() const {
+  if (origin().listed() == 0) return std::nullopt;
+  std::size_t voters = 0;
+  std::set<std::string> addresses;
+  if (const raft::Raft* const core = group_->core()) {
+    std::map<NodeId, replica::NodeAddresses> nodes = group_->options().nodes();
+    // Each later write needs a majority of these voters, even before their entry is committed.
+    for (const ReplicaId voter : core->configuration().voters) {
+      const replica::NodeAddresses& one = nodes[raft::node_of(core->configuration(), voter)];
+      addresses.insert({one.for_nodes, one.for_clients});
+      ++voters;
+    }
+  }
+  const auto& others = origin().listed_others();
+  return directory::find_awaited({origin().listed(), {others.begin(), others.end()}}, voters,
+                                 addresses);
+}
+
+std::optional<std::string> OriginKeeper::hold() const {
+  const std::optional<std::string> awaited = find_awaited();
+  return awaited ? "this node " + directory::describe_wait(*awaited) : awaited;
+}
+
 void OriginKeeper::describe(wire::Status& status) const {
+  status.set_awaited(find_awaited().value_or(""));
   status.set_rival(rival());
   for (const auto& [node, one] : strangers_) status.add_other_stores(one.store.value);
 }
@@ -97,6 +124,7 @@ void OriginKeeper::tick() {
   report_removal();
   watch_rivals();
   const Bytes before = file_.SerializeAsString();
+  watch_listed();
   file_.set_had_data(true);
   file_.set_store(group_->identity().value);
   file_.set_older_store(own_rival());
@@ -119,6 +147,24 @@ void OriginKeeper::watch_rivals() {
   world_.tasks.spawn("look for confirmation", [this](Yield& yield) {
     if (!directory::is_confirmed(yield, world_.disk)) return;
     file_.mutable_origin()->set_cause(wire::Origin::BY_COMMAND);
+    save();
+  });
+}
+
+void OriginKeeper::watch_listed() {
+  const std::optional<std::string> awaited = find_awaited();
+  if (!awaited) {
+    if (origin().listed() != 0) replica::clear_listed(*file_.mutable_origin());
+    if (std::exchange(has_waited_, false)) group_->notice("serves clients", Notice::Level::kInfo);
+    return;
+  }
+  // A node that joins would name itself as missing.
+  const bool votes = raft::is_voter(group_->core()->configuration(), group_->options().self);
+  if (votes && !std::exchange(has_waited_, true))
+    group_->notice(directory::describe_wait(*awaited));
+  world_.tasks.spawn("look for confirmation", [this](Yield& yield) {
+    if (!directory::is_confirmed(yield, world_.disk)) return;
+    replica::clear_listed(*file_.mutable_origin());
     save();
   });
 }

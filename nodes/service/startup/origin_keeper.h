@@ -36,6 +36,7 @@ class OriginKeeper {
   std::uint64_t own_rival() const { return rival_.identity(); }
   // See ReplicaOptions.
   std::optional<std::string> refusal() const;
+  std::optional<std::string> hold() const;
   void describe(wire::Status& status) const;
 
   // For each introduction. `rival` claims its sender.
@@ -54,7 +55,9 @@ class OriginKeeper {
 
   // Of any member.
   std::uint64_t rival() const;
+  std::optional<std::string> find_awaited() const;
   void watch_rivals();
+  void watch_listed();
   void save();
   void report_removal();
 
@@ -66,6 +69,7 @@ class OriginKeeper {
   std::map<NodeId, directory::Rival> rivals_of_members_;
   bool has_served_ = false;  // since this start
   bool has_refused_ = false;
+  bool has_waited_ = false;
   bool is_saved_ = true;
   bool is_saving_ = false;
   bool is_removed_ = false;

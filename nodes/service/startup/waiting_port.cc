@@ -15,12 +15,15 @@ WaitingPort::WaitingPort(World& world, const std::string& store, NodeId node,
   status_.set_node(node.value);
   status_.set_role("waiting");
   status_.set_store(store);
-  status_.set_waits_for("its directory is empty");
+  status_.set_waits_for("its directory is empty, and it has not asked its peers yet");
+  status_.set_may_have_cluster(true);
   wire::NodeAddresses& own = *status_.add_nodes();
   own.set_node(node.value);
   own.set_for_nodes(text_of(for_peers));
   front_.grpc().shut_down();  // its clients go to another server
-  front_.refuse_while([this] { return "this node waits for its cluster: " + status_.waits_for(); });
+  const auto why = [this] { return "this node waits for its cluster: " + status_.waits_for(); };
+  front_.refuse_while(why);
+  front_.hold_while(why, {});
 }
 
 Status WaitingPort::open(const replica::ReplicaOptions& options) {
@@ -28,6 +31,7 @@ Status WaitingPort::open(const replica::ReplicaOptions& options) {
   if (!listener) return listener.error();
   listener_ = std::move(*listener);
   status_.set_latest_protocol(options.protocol);
+  status_.set_cluster(options.log.identity.cluster);
   clients_ = std::make_shared<Clients>(Clients::Limits{.connections = options.clients_max},
                                        options.notice);
   accepting_ = world_.tasks.spawn("accept", [this](Yield& yield) {
@@ -39,6 +43,8 @@ Status WaitingPort::open(const replica::ReplicaOptions& options) {
 void WaitingPort::set_reason(const Error& why) {
   status_.set_waits_for(why.detail);
   status_.set_needs_identity(why.advice == AdviceAction::kExpectCluster);
+  status_.set_may_have_cluster(why.advice != AdviceAction::kInit &&
+                               why.advice != AdviceAction::kRepeatInit);
 }
 
 void WaitingPort::close() {

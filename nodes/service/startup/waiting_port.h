@@ -18,6 +18,7 @@ class WaitingPort {
 
   Status open(const replica::ReplicaOptions& options);
   void set_reason(const Error& why);
+  const wire::Status& status() const { return status_; }
   // The address is free afterwards.
   void close();
 

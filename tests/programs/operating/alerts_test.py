@@ -31,6 +31,7 @@ ALERTS = {
     "compaction": "MvccUnusedSpace",
     "old certificate": "CertificateExpires",
     "few copies": "PartitionsLackCopies PartitionsLag",
+    "lone init": "ClusterWaitsForMembers",
 }
 
 
@@ -123,6 +124,12 @@ class Alerts(unittest.TestCase):
         pair = Authority(cluster.path / "ca").issue("peer", days=(-1, 13))
         with self.expect_alerts(cluster, "old certificate"):
             cluster.start(flags=serving(pair, "--peer-"))
+
+    def test_a_cluster_whose_nodes_do_not_join(self):
+        cluster = self.enterContext(Cluster("map", "--no-bootstrap"))
+        insist(cluster.plumbd, "init", *cluster[1].command()[1:])
+        with self.expect_alerts(cluster, "lone init"):
+            cluster.start(1)
 
     def test_partitions_that_lag_and_lack_copies(self):
         cluster = self.start("--split-at=m", kind="partition", members=(1, 2, 3))

@@ -100,6 +100,7 @@ class Map(EachStore, WithJoinTo, WithDoubts, unittest.TestCase):
             self.assertEqual(ask_http(store.address(1), "GET", path)[0], status)
         identity = self.init(1)
         node.await_ready()
+        self.start(3)
         store.load(PAIRS)
         self.assertIn(f"{identity} runs already", self.init(2, status=2))
 

@@ -6,6 +6,7 @@ import contextlib
 import itertools
 import re
 import shutil
+import signal
 import subprocess
 import unittest
 
@@ -47,10 +48,13 @@ class Pod(Server):
                      'mount --bind "$0" /etc/hosts && exec "$@"', hosts] if hosts else []
         return self.execute(*own_names, *CONTAINER["command"], variables=variables)
 
-    def init(self):
+    def init_command(self):
         until(lambda: self.passes("startup"), self.log)
         words = re.search(r"kubectl exec plumbd-0 -- plumbd (.*)", MANIFEST)[1].split()
-        done = self.place.plumbd(*words, f"--data={self.volume}/node")
+        return [*words, f"--data={self.volume}/node"]
+
+    def init(self, *flags):
+        done = self.place.plumbd(*self.init_command(), *flags)
         assert done.returncode == 0, done.stderr
         return self.await_ready()
 
@@ -82,6 +86,44 @@ class StatefulSet(unittest.TestCase):
         for pod in self.pods[1:count]:
             pod.start().await_ready()
         insist(self.place.ctl, "put", "color", "blue")
+
+    def test_a_new_volume_beside_a_survivor_gets_no_second_cluster(self):
+        self.start_with_key(3)
+        place, (first, second, third) = self.place, self.pods[:3]
+        until(third.is_ready, third.log)
+        third.kill()
+        first.replace()
+        self.publish_names(self.pods)
+        first.start().await_line("it has no leader")
+        own = f"--servers={first.host}:{PORTS['clients']}"
+        self.assertNotIn(b"plumbd init", place.ctl("status", own).stderr)
+        self.assertIn(b"its cluster may exist", place.plumbd(*first.init_command()).stderr)
+        # Without an answer, the command succeeds. That cluster stays out of the Service.
+        second.kill()
+        until(lambda: place.plumbd(*first.init_command()).returncode == 0)
+        first.await_line("listed nodes have joined")
+        second.start()
+        until(lambda: not first.passes("readiness"))
+        self.assertEqual(place.ctl("put", "color", "red", own, "--timeout=0.5").returncode, 3)
+
+    def test_init_follows_the_pod_and_can_be_repeated(self):
+        self.start_with_key(3)
+        place, pod = self.place, self.pods[1]
+        insist(place.ctl, "backup", "file")
+        for one in self.pods[:3]:
+            one.replace()
+        self.publish_names(self.pods)
+        words = pod.start().init_command()
+        self.assertIn(b"is of the kind mvcc", place.plumbd(words[0], *words[2:]).stderr)
+        # The limit ends the command with a signal, when it writes more than its first small files.
+        killed = place.run("prlimit", "--fsize=2048", "--core=0", place.programs / "plumbd", *words,
+                           "--restore=file")
+        self.assertEqual(killed.returncode, -signal.SIGXFSZ, killed)
+        pod.await_line("waits", "was interrupted")
+        pod.start().await_line("waits", "was interrupted")
+        self.assertIn("ready: node 2 ", pod.init("--restore=file").log())
+        self.pods[2].start().await_ready()
+        self.assertEqual(insist(place.ctl, "get", "color").stdout, b"blue")
 
     def test_two_new_pods_with_late_names_found_no_store(self):
         self.start_with_key(5)

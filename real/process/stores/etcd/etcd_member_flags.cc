@@ -250,6 +250,15 @@ Address advertised_address(const etcd::Url& listens, const EtcdFlags& etcd) {
   return first ? first->address : reachable_address(listens.address);
 }
 
+Status check_advertised(const etcd::Url& listens, const EtcdFlags& etcd,
+                        const std::vector<std::string>& join_to) {
+  const Address own = advertised_address(listens, etcd);
+  const bool is_given = !etcd.initial_advertise_peer_urls.empty();
+  return refuse_wildcard(is_given ? "--initial-advertise-peer-urls" : "--listen-peer-urls",
+                         is_given ? own : listens.address, own, join_to,
+                         "--initial-advertise-peer-urls http://HOST:PORT");
+}
+
 // A listener on 0.0.0.0 also takes its port on all addresses of IPv6.
 bool is_served_by_earlier(const std::vector<etcd::Url>& urls, std::size_t index) {
   const etcd::Url& url = urls[index];
@@ -331,6 +340,9 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
   Result<Naming> naming = name_member(command, etcd, flags.data, no_bootstrap);
   if (!naming) return naming.error();
   naming->forces_new_cluster = etcd.force_new_cluster;
+  if (!flags.join_to.empty() && naming->membership.number() == 0) {
+    if (const Status good = check_advertised(peer, etcd, flags.join_to); !good) return good.error();
+  }
 
   // As the only member of a store, until it takes its seat.
   flags.node = 1;

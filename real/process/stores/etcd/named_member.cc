@@ -52,9 +52,14 @@ class SeatWait {
     }
     const std::optional<real::Hello> hello = real::decode_hello({bytes.data(), bytes.size()});
     if (!hello) return std::nullopt;
-    const Bytes answer =
-        real::encode_hello({hello->cluster, hello->to, Incarnation(1), hello->from});
-    return stream.write(yield, answer) ? hello : std::nullopt;
+    const real::Hello answer{.cluster = hello->cluster,
+                             .from = hello->to,
+                             .incarnation = Incarnation(1),
+                             .to = hello->from,
+                             .kind = "mvcc"};
+    const std::optional<std::string> other = real::find_other_kind(*hello, answer.kind);
+    if (other) log_line("warning", "this member refuses " + *other);
+    return stream.write(yield, real::encode_hello(answer)) && !other ? hello : std::nullopt;
   }
 
   void serve(Yield& yield, Stream& stream) {

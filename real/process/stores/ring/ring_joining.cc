@@ -5,18 +5,22 @@
 #include <iterator>
 #include <sstream>
 
+#include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/node.h"
 #include "nodes/service/diagnosis/report.h"
 #include "nodes/service/startup/cluster_choice.h"
 #include "real/asio/address.h"
+#include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
+#include "real/asio/loop.h"
 #include "real/asio/typed_file.h"
 #include "real/process/log_line.h"
 #include "real/process/node_defaults.h"
 #include "real/process/node_flags.h"
 #include "real/process/replace_file.h"
+#include "real/tls/node_tls.h"
 
 namespace plumbline::process {
 namespace {
@@ -24,6 +28,7 @@ namespace {
 constexpr const char* kJoinedFile = "JOINED";
 constexpr Duration kReservePatience = seconds(10);
 constexpr Duration kRingStatusPatience = seconds(2);
+constexpr Duration kGreetingPatience = milliseconds(500);
 
 // Calls `visit` with the name and the field of each setting that a new node takes over.
 void visit_shared_settings(auto& flags, const auto& visit) {
@@ -79,6 +84,38 @@ http1::Response answer_addresses(const ring::Node& node, const RingFlags& flags,
   return {.body = lines};
 }
 
+http1::Reply ask_member(Yield& yield, World& world, const RingFlags& flags, const Address& server,
+                        const char* path) {
+  return http1::ask(
+      yield, world, server,
+      {.method = "GET", .path = path, .headers = {{"x-api-key", flags.options.api_key}}},
+      world.clock.now() + kRingStatusPatience);
+}
+
+// Only silence, and an empty node that waits too, leave room for a new ring.
+Status check_has_no_peer(Yield& yield, World& world, const RingFlags& flags,
+                         const std::vector<Address>& servers) {
+  for (const Address& server : servers) {
+    const Instant end = world.clock.now() + kRingStatusPatience;
+    http1::Reply reply = ask_member(yield, world, flags, server, "/status");
+    if (reply.status == 0) {
+      if (world.clock.now() >= end || !startup::fails_handshake(yield, world, server)) continue;
+      // The node may have started between the two calls.
+      reply = ask_member(yield, world, flags, server, "/status");
+    }
+    const auto report = diagnosis::report_of_ring("", reply.body);
+    if (report && !report->waits_for.empty()) continue;
+    const std::string node = "a node at " + text_of(server);
+    const std::string how = reply.status == 0 ? " fails the handshake (" : " answers (";
+    return Error{.code = Errc::kRefused,
+                 .detail = report
+                               ? "the ring " + hex16(report->store) + " runs already, with " + node
+                               : node + how + ring::message_in(reply) + ")",
+                 .advice = AdviceAction::kReachPeers};
+  }
+  return {};
+}
+
 // The servers that have the node's own ring. All of them, if none has named a ring.
 Result<std::vector<Address>> choose_servers(Yield& yield, World& world, const RingFlags& flags,
                                             const std::vector<Address>& servers,
@@ -86,11 +123,10 @@ Result<std::vector<Address>> choose_servers(Yield& yield, World& world, const Ri
   std::vector<startup::Contact> contacts;
   std::string problems;
   for (const Address& server : servers) {
+    // This node does not listen yet.
+    if (text_of(server) == flags.options.listen && servers.size() > 1) continue;
     const auto get = [&](const char* path) {
-      return http1::ask(
-          yield, world, server,
-          {.method = "GET", .path = path, .headers = {{"x-api-key", flags.options.api_key}}},
-          world.clock.now() + kRingStatusPatience);
+      return ask_member(yield, world, flags, server, path);
     };
     const http1::Reply reply = get("/status");
     startup::Contact& contact =
@@ -105,18 +141,21 @@ Result<std::vector<Address>> choose_servers(Yield& yield, World& world, const Ri
     contact.has_leader = report->has_quorum;
     contact.knows = {std::istream_iterator<std::string>(lines), {}};
     contact.has_seat = contact.knows.contains(text_of(self));
-    contact.knows.insert(flags.options.listen);  // where this node does not listen yet
   }
   const auto ring =
       startup::choose_cluster(contacts, flags.bootstrap.expected, flags.bootstrap.waits());
   if (!ring) return ring.error();
-  if (*ring == 0 && flags.bootstrap.waits())
+  if (*ring == 0 && flags.bootstrap.waits()) {
+    if (const Status alone = check_has_no_peer(yield, world, flags, servers); !alone)
+      return alone.error();
     return Error{.code = Errc::kRefused,
                  .detail = "its directory is empty, and no ring answers" + problems,
                  .advice = AdviceAction::kInit};
+  }
+  if (*ring == 0) return servers;
   std::vector<Address> own;
-  for (std::size_t i = 0; i < servers.size(); ++i) {
-    if (contacts[i].cluster == *ring) own.push_back(servers[i]);
+  for (const startup::Contact& one : contacts) {
+    if (one.cluster == *ring) own.push_back(*parse_address(one.address));
   }
   return own;
 }
@@ -153,7 +192,50 @@ Result<std::string> ask_for_place(const RingFlags& flags, const Address& own) {
   return reply.body;
 }
 
+Status ask_listed_servers(const RingFlags& flags) {
+  const Result<Contacts> contacts = parse_contacts(flags.join_to, flags.options.tls);
+  if (!contacts) return contacts.error();
+  Status alone;
+  Status asked = ask_store(*contacts, flags.options.tls, {}, {}, [&](Yield& yield, World& world) {
+    alone = check_has_no_peer(yield, world, flags, contacts->servers);
+    return Status();
+  });
+  return alone ? asked : startup::refuse_init(alone.error().detail);
+}
+
+// The hello of a node shows whether it has a ring.
+Status greet_listed_peers(const embed::Options& options) {
+  auto tls = tls::NodeTls::open(options.tls, /*calls_servers=*/false, options.notice);
+  if (!tls) return tls.error();
+  real::AsioWorldOptions ports{.self = NodeId(options.node), .cluster = options.cluster};
+  for (const embed::Member& member : options.members) {
+    if (member.node != options.node)
+      ports.book[NodeId(member.node)] = *parse_address(member.address);
+  }
+  if (ports.book.empty()) return {};
+  ports.encryption = tls->encryption();
+  NodeId with_ring;
+  ports.greeted = [&](NodeId peer, bool has_store) { with_ring = has_store ? peer : with_ring; };
+  real::EventLoop loop;
+  trace::NullSink silent;
+  const auto machine = real::AsioWorld::open(loop, std::move(ports), silent);
+  if (!machine) return machine.error();
+  const auto has_found = [&] { return with_ring || (*machine)->has_failed_handshake(); };
+  const bool is_refused = loop.run_until(has_found, kGreetingPatience);
+  (*machine)->stop();
+  if (!is_refused) return {};
+  return startup::refuse_init(with_ring ? "node " + std::to_string(with_ring.value) +
+                                              " has a cluster that runs already"
+                                        : "a listed node fails the handshake");
+}
+
 }  // namespace
+
+Status rule_out_ring(const RingFlags& flags, const embed::Options& options) {
+  // The other members restore their shares of the same ring.
+  if (flags.bootstrap.expected != 0) return {};
+  return flags.join_to.empty() ? greet_listed_peers(options) : ask_listed_servers(flags);
+}
 
 void add_join_route(http1::Server& server, ring::Node& node, const RingFlags& flags) {
   server.add("GET", "/addresses", [&node, &flags](Yield&, const http1::Request& request) {

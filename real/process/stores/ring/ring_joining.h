@@ -17,4 +17,7 @@ void add_join_route(http1::Server& server, ring::Node& node, const RingFlags& fl
 // for peers. Errors: a line for the operator.
 Status join_ring(RingFlags& flags, const Address& own);
 
+// For `plumbd init`: fails if a listed node has a ring, or fails the handshake.
+Status rule_out_ring(const RingFlags& flags, const embed::Options& options);
+
 }  // namespace plumbline::process

@@ -40,6 +40,13 @@ Status complete_ring_flags(RingFlags& flags) {
   if (!listens) return listens.error();
   const Address own = reachable_address(*listens);
   const std::uint32_t given = options.node;
+  const bool joins = !flags.join_to.empty() || options.node > 1;
+  if (joins && !owner_of_directory(options.data)) {
+    Status reachable = refuse_wildcard(
+        "--listen-peers", *listens, own, flags.join_to,
+        "--listen-peers HOST:PORT, or with --node N --peer N=HOST:PORT in place of --join-to");
+    if (!reachable) return reachable;
+  }
   if (Status joined = join_ring(flags, own); !joined) return joined;
   // The first node of a ring keeps its --node when it gets a --join-to. A restore renumbers nodes.
   if (given != 0 && given != options.node) {
@@ -105,6 +112,9 @@ Result<embed::Options> understand_ring(RingFlags& flags) {
   options.no_bootstrap = flags.bootstrap.no_bootstrap || !flags.join_to.empty();
   options.expected_ring = flags.bootstrap.expected;
   options.members = *members;
+  if (const auto contacts = parse_contacts(flags.join_to, options.tls)) {
+    for (const Address& one : contacts->servers) options.listed.push_back(text_of(one));
+  }
   if (options.discovery_api_key.empty()) options.discovery_api_key = options.api_key;
   if (flags.merger == "counter") options.merger = std::make_shared<embed::CounterMerger>();
   options.revert_timeout = milliseconds(flags.timeout_ms);
@@ -142,8 +152,9 @@ Status add_operator_routes(embed::Options& options, RingFlags& flags) {
   return {};
 }
 
-Exit init_ring(const embed::Options& options) {
-  const Result<std::uint64_t> identity = embed::create_ring(options);
+Exit init_ring(const RingFlags& flags, const embed::Options& options) {
+  const Status alone = rule_out_ring(flags, options);
+  const Result<std::uint64_t> identity = alone ? embed::create_ring(options) : alone.error();
   if (!identity) {
     log_line("error", identity.error().sentence());
     return exit_of(identity.error());
@@ -233,7 +244,7 @@ Exit run_ring(const RingFlags& given) {
     log_refusal(good.error().detail);
     return exit_of(good.error());
   }
-  if (flags.bootstrap.is_init) return init_ring(*options);
+  if (flags.bootstrap.is_init) return init_ring(flags, *options);
   TraceLog trace;
   if (flags.trace) options->trace = &trace;
   const NodeId self(flags.options.node);

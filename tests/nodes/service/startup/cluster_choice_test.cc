@@ -36,6 +36,13 @@ TEST(ClusterChoice, SilentAddressIsADoubtUnlessTheClusterKnowsIt) {
   EXPECT_EQ(*choose_cluster({Contact{"b:1"}}, 7, /*is_cautious=*/true), 0U);
 }
 
+TEST(ClusterChoice, SilentAddressIsNoDoubtIfTheClusterHasMostContacts) {
+  const Contact member = leading(7, false);
+  EXPECT_EQ(*choose_cluster({member, member, member, Contact{"b:1"}}, 0, /*is_cautious=*/true), 7U);
+  EXPECT_FALSE(choose_cluster({member, member, Contact{"b:1"}, Contact{"c:1"}}, 0,
+                              /*is_cautious=*/true));
+}
+
 TEST(ClusterChoice, ClusterMustKnowMostContacts) {
   const Contact empty{.address = "b:1", .answers = true};
   EXPECT_FALSE(choose_cluster({leading(7, false), empty}, 0, /*is_cautious=*/true));

@@ -91,7 +91,9 @@ struct Components {
   service::RaftFront front{
       context.world,
       *context.node.group(kRegistryGroup),
-      {.origins = service::policy_without_pages(context.node.options(), context.options.origins)}};
+      {.origins = service::policy_without_pages(context.node.options(), context.options.origins),
+       // For the store's clients, this code means that a call had no effect and may be repeated.
+       .hold_code = http2::GrpcCode::kResourceExhausted}};
   service::Front::Port& control_port = front.add_port();
   Directory directory{context};
   Router router{context, directory, front.grpc(),

@@ -140,6 +140,11 @@ void Node::dispatch(NodeId from, Message message) {
   // R-ring-30. If the sender's view is the newer one, it sends that in return.
   if (message.stamp != local_.stamp()) return remote_.send_view(from);
   if (message.kind == Message::Kind::kReport) return repair_.receive(from, message.report);
+  // A node that has just joined may not know yet that the ring waits. Each request begins by
+  // reading, so it has no effect without this answer.
+  const bool reads =
+      message.kind == Message::Kind::kGet || message.kind == Message::Kind::kGetNoValue;
+  if (reads && peers_.find_awaited()) return;
   owner_.receive(from, std::move(message));
 }
 

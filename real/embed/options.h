@@ -124,7 +124,7 @@ struct Options {
   bool no_bootstrap = false;
   std::uint64_t expected_ring = 0;  // the same, and it enters only the ring with this identity
   // host:port for clients of the nodes that are to join. A ring that create_ring() has begun here
-  // refuses clients by HTTP until a majority of them has joined.
+  // serves no key until a majority of them has joined.
   std::vector<std::string> listed = {};
 };
 

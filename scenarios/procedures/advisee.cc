@@ -107,8 +107,8 @@ Machine* Advisee::machine_of(NodeId node, const std::string& server) const {
   };
   Machine* found = nullptr;
   for (Machine& one : site_.machines) {
-    // A node that waits to join may not know its number.
-    if (one.clients.host == server && (one.node == node || !node)) return &one;
+    // A node that waits to join may not know its number, or may have had another one.
+    if (one.clients.host == server && (one.node == node || !node || rank(one) == 1)) return &one;
     if (one.node != node) continue;
     if (one.is_in_service && (found == nullptr || rank(one) >= std::max(rank(*found), 1)))
       found = &one;
@@ -118,8 +118,10 @@ Machine* Advisee::machine_of(NodeId node, const std::string& server) const {
 
 bool Advisee::follow(const diagnosis::Finding& finding, bool accepts_loss) {
   const auto attempt = [&](const Advice& advice) {
+    // The survivor is not at the finding's server, although that may once have had its number.
+    const std::string server = advice.action == Action::kRecover ? "" : finding.server;
     return advice.accepts_loss() == accepts_loss &&
-           carry_out(advice, machine_of(advice.node, finding.server));
+           carry_out(advice, machine_of(advice.node, server));
   };
   int& tries = tries_[sentence_of(finding)];
   if ((tries < kTriesMax || !finding.if_gone) && attempt(finding.advice))
@@ -157,8 +159,24 @@ bool Advisee::choose_cluster() {
   return std::exchange(console_.chosen, meant) != meant;
 }
 
+// If no machine is left to start, the cluster is to serve without the others.
+bool Advisee::start_listed(const Machine& waiting) {
+  bool has_started = false;
+  for (Machine* const one : site_.in_service()) {
+    has_started = has_started || (!site_.is_up(*one) && !has_exited(site_, *one));
+    site_.start(*one);
+  }
+  Process* const own = site_.process_on(waiting);
+  if (has_started || own == nullptr) return has_started;
+  site_.tell(waiting, "the operator confirms its cluster");
+  console_.judge.note_confirmation(own->store());
+  own->confirm();
+  return true;
+}
+
 bool Advisee::carry_out_at(Machine* machine, const Advice& advice) {
   switch (advice.action) {
+    case Action::kReachPeers:
     case Action::kInit: return false;  // read_logs() starts the members
     case Action::kRepeatRecovery: return accept_loss({Action::kRecover, advice.node}, machine);
     case Action::kExpectCluster: machine->unit.expected = console_.judge.meant(); break;
@@ -167,6 +185,7 @@ bool Advisee::carry_out_at(Machine* machine, const Advice& advice) {
           own && own->store() == console_.judge.meant())
         own->confirm();
       return true;
+    case Action::kStartListed: return start_listed(*machine);
     case Action::kStop:
       site_.stop(*machine);
       machine->is_in_service = false;
@@ -187,6 +206,7 @@ bool Advisee::carry_out_at(Machine* machine, const Advice& advice) {
       site_.exchange_disks(*machine);
       break;
     case Action::kJoinAgain: hands_.enlist(*machine); [[fallthrough]];
+    case Action::kUndoInit:
     case Action::kStartEmpty: site_.empty(*machine); break;
     case Action::kDropFlag:
     case Action::kStopFormer: hands_.take_back_flags(*machine); break;

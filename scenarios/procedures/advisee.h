@@ -22,6 +22,7 @@ class Advisee {
   bool carry_out(const Advice& advice, Machine* machine);
   bool carry_out_at(Machine* machine, const Advice& advice);
   bool choose_cluster();
+  bool start_listed(const Machine& waiting);
   bool accept_loss(const Advice& advice, Machine* machine);
   Machine* machine_of(NodeId node, const std::string& server) const;
   void restart(Machine& machine);

@@ -56,6 +56,7 @@ Overview Console::status() {
   if (best == nullptr) return overview;
   overview.members = best->members;
   overview.exits_with_0 = overview.diagnosis.is_one && overview.diagnosis.has_member &&
+                          !overview.diagnosis.awaits_members &&
                           ask(*overview.best, {"GET", "/readyz"}).status == 200;
   if (site.kind.has_partitions() && best->has_quorum) add_partitions(overview);
   return overview;

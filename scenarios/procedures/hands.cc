@@ -1,6 +1,7 @@
 #include "scenarios/procedures/hands.h"
 
 #include <algorithm>
+#include <span>
 
 namespace plumbline::procedures {
 namespace {
@@ -10,11 +11,17 @@ constexpr Duration kCloneRunsFor = seconds(5);
 
 }  // namespace
 
-void Hands::deploy(std::size_t count, bool has_list) {
+// Returns the list for --peer.
+startup::Book Hands::prepare_site(std::size_t count, bool has_list) {
   if (site_.kind.is_ring() && !has_list) site_.start(*(site_.discovery = &site_.machines.back()));
   startup::Book list;
   for (std::size_t i = 0; i < count; ++i)
     list[site_.machines[i].id] = {site_.machines[i].unit.name, kPeerPort};
+  return list;
+}
+
+void Hands::deploy(std::size_t count, bool has_list) {
+  const startup::Book list = prepare_site(count, has_list);
   for (std::size_t i = 0; i < count; ++i) {
     Machine& machine = site_.machines[i];
     enlist(machine);
@@ -25,6 +32,20 @@ void Hands::deploy(std::size_t count, bool has_list) {
     if (site_.uses_init && i == 0) init(machine, nullptr);
     site_.start(machine);
     if (!has_list) await();
+  }
+}
+
+void Hands::deploy_listed(std::size_t count, bool has_list, std::size_t inits) {
+  const startup::Book list = prepare_site(count, has_list);
+  for (Machine& one : std::span(site_.machines).first(count)) {
+    enlist(one);
+    if (has_list)
+      one.unit = {.name = one.unit.name, .node = one.id, .peers = list, .no_bootstrap = true};
+  }
+  for (Machine& one : std::span(site_.machines).first(inits)) init_by_mistake(one);
+  for (Machine* const one : site_.in_service()) {
+    site_.start(*one);
+    console_.sleep(up_to(seconds(2)));
   }
 }
 
@@ -49,6 +70,12 @@ void Hands::carry_out(const Plan& plan) {
     if (step.is_interrupted && step.machine != site_.discovery && !step.machine->is_staging)
       site_.simulation.power_loss(step.machine->id);
     if (step.kind == Step::Kind::kRecover) console_.sleep(seconds(1));
+  }
+  for (Machine& one : site_.machines) {
+    if (one.silence != Machine::Silence::kCutOff) continue;
+    console_.sleep(up_to(seconds(8)));
+    site_.tell(one, "is connected again");
+    site_.set_silence(one, Machine::Silence::kNone);
   }
   for (Machine& one : site_.machines) {
     if (!std::exchange(one.lacks_volume, false)) continue;
@@ -76,6 +103,8 @@ void Hands::take(const Step& step) {
     case Step::Kind::kClone: return clone(machine);
     case Step::Kind::kStage: return stage(machine);
     case Step::Kind::kCutPower: return cut_power();
+    case Step::Kind::kInit: return init_by_mistake(machine);
+    case Step::Kind::kCutOff: return site_.set_silence(machine, Machine::Silence::kCutOff);
     case Step::Kind::kRecover:
       accept_loss_at(machine);
       return console_.recover(machine, /*from_aside=*/false);
@@ -91,7 +120,10 @@ void Hands::take(const Step& step) {
       machine.unit.forces_new_cluster = false;
       return;
     case Step::Kind::kDie:
-    case Step::Kind::kRetire: machine.is_in_service = false; return empty(machine);
+    case Step::Kind::kRetire:
+      if (step.is_silent) site_.set_silence(machine, Machine::Silence::kUntilStart);
+      machine.is_in_service = false;
+      return empty(machine);
   }
 }
 
@@ -135,6 +167,7 @@ void Hands::restore(Machine& machine) {
     console_.judge.allow_new_store(backup_->keys);
     const bool has_shares = site_.kind.is_ring() && site_.discovery == nullptr;
     if (init(machine, backup_, restored_ring_) && has_shares) restored_ring_ = site_.last_created;
+    console_.judge.note_restore(site_.last_created);
     return site_.start(machine);
   }
   if (!site_.kind.is_ring()) machine.unit = {machine.unit.name};
@@ -158,6 +191,11 @@ bool Hands::init(Machine& machine, std::shared_ptr<const Backup> backup, std::ui
   return site_.last_created != 0;
 }
 
+void Hands::init_by_mistake(Machine& machine) {
+  if (machine.is_in_service && !site_.is_up(machine) && init(machine, nullptr))
+    console_.judge.note_init(site_.last_created, machine);
+}
+
 // The machine keeps its addresses, and its node has the number 1, as a node of the first may have.
 void Hands::stage(Machine& machine) {
   if (machine.is_in_service || std::ranges::any_of(site_.machines, &Machine::is_staging)) return;
@@ -166,6 +204,7 @@ void Hands::stage(Machine& machine) {
   // Without `plumbd init`, an empty node at the address of a member is that member.
   if (!site_.uses_init && (is_expected || !console_.status().is_whole())) return;
   site_.empty(machine);
+  site_.set_silence(machine, Machine::Silence::kNone);
   machine.is_staging = true;
   machine.unit = {.name = machine.unit.name, .node = NodeId(1), .no_bootstrap = site_.uses_init};
   const std::shared_ptr<const Backup> backup = draw_(2) == 0 ? backup_ : nullptr;
@@ -217,6 +256,8 @@ void Hands::rename(Machine& machine) {
 void Hands::clone(const Machine& original) {
   Machine& copy = site_.machines[site_.machines.size() - 2];
   if (site_.is_up(copy) || copy.is_in_service || copy.is_staging || !site_.is_up(original)) return;
+  if (original.silence != Machine::Silence::kNone || copy.silence == Machine::Silence::kCutOff)
+    return;
   const bool was_whole = console_.status().is_whole() && console_.now() >= original.named_from;
   const Process* const first = site_.process_on(original);
   if (first == nullptr) return;

@@ -18,7 +18,9 @@ class Hands {
   // Starts the first `count` machines: all with one list of peers, or one alone that the others
   // join.
   void deploy(std::size_t count, bool has_list);
-  // Afterwards, all volumes are mounted again.
+  // The same with a command that lists all of them. The first `inits` machines run `plumbd init`.
+  void deploy_listed(std::size_t count, bool has_list, std::size_t inits);
+  // Afterwards, all volumes are mounted again, and no machine is cut off.
   void carry_out(const Plan& plan);
 
   // Whether the procedure has destroyed as many disks as a write is certain to be on.
@@ -34,6 +36,7 @@ class Hands {
   void accept_loss_at(const Machine& machine);
 
  private:
+  startup::Book prepare_site(std::size_t count, bool has_list);
   void take(const Step& step);
   void start(const Step& step);
   void empty(Machine& machine);
@@ -43,6 +46,7 @@ class Hands {
   void await();
   // Runs `plumbd init` with the flags of the machine. Returns whether that has succeeded.
   bool init(Machine& machine, std::shared_ptr<const Backup> backup, std::uint64_t share_of = 0);
+  void init_by_mistake(Machine& machine);
   void stage(Machine& machine);
   void cut_power();
   Duration up_to(Duration most) { return most * static_cast<std::int64_t>(draw_(1000)) / 1000; }

@@ -34,9 +34,16 @@ std::uint64_t Judge::admit(const Process* process) {
         return one->store() == store && (one->*fact)();
       });
     };
-    if (present_ == 0) {
+    if (inits_.contains(store) && !has_majority(store)) {
+      object("one-store", process->machine().clients.host + " answers for the new store " +
+                              hex16(store) + ", which most of its listed machines lack");
+    } else if (present_ == 0) {
       keys_[present_ = store];
-    } else if (of_new_store_ && any_has(&Process::is_on_purpose)) {
+    } else if (inits_.contains(store)) {
+      // With most machines in it, the operator has replaced the present store by an empty one.
+      keys_[store] = {};
+      allow_new_store({});
+    } else if (of_new_store_ && (restored_.contains(store) || any_has(&Process::is_on_purpose))) {
       keys_[store] = *of_new_store_;
     } else if (!site_.uses_init && !any_has(&Process::has_ignored_survivor) &&
                (any_has(&Process::began_empty) || founded_empty_.contains(store))) {
@@ -58,12 +65,31 @@ std::uint64_t Judge::admit(const Process* process) {
   return 0;
 }
 
+void Judge::note_init(std::uint64_t store, const Machine& machine) {
+  inits_[store] = {&machine, site_.count_listed(machine)};
+}
+
+void Judge::note_confirmation(std::uint64_t store) {
+  if (inits_.contains(store)) inits_.at(store).listed = 1;
+}
+
+bool Judge::has_majority(std::uint64_t store) {
+  Init& init = inits_.at(store);
+  // The list may have become shorter before the first start.
+  init.listed = std::min(init.listed, site_.count_listed(*init.first));
+  for (const Process* const one : site_.processes()) {
+    if (one->store() == store) init.joined.insert(one->machine().id);
+  }
+  return 2 * init.joined.size() > init.listed;
+}
+
 std::uint64_t Judge::meant() const {
   for (const Process* const one : site_.processes()) {
     const bool is_asked_for =
         keys_.contains(one->store()) ||
         (of_new_store_ && one->is_on_purpose() && !seen_.contains(one->store()));
-    if (one->store() != 0 && one->store() != present_ && is_asked_for) return one->store();
+    if (one->store() != 0 && one->store() != present_ && (is_asked_for || present_ == 0))
+      return one->store();
   }
   return present_;
 }
@@ -87,6 +113,7 @@ void Judge::watch_outside(const Machine& machine) {
 
 void Judge::watch() {
   const std::vector<Process*> all = site_.processes();
+  for (const auto& [store, init] : inits_) has_majority(store);
   for (const Machine& machine : site_.machines) {
     const Process* const own = site_.process_on(machine);
     watch_outside(machine);
@@ -166,6 +193,8 @@ void Judge::settle(const Machine& machine) {
   keys_ = {{store, keys_[store]}};
   present_ = store;
   seen_ = {store};
+  inits_.clear();
+  restored_.clear();
   unreached_.clear();
   founded_empty_.clear();
   of_new_store_.reset();

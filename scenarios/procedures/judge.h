@@ -36,6 +36,13 @@ class Judge {
   // `status` has exited with 0 for the store of this machine, which is the only one from now on.
   void settle(const Machine& machine);
 
+  // `plumbd init` has created an empty store on `machine`. That store may answer only when most of
+  // the machines in its command have it, or when the operator has confirmed it.
+  void note_init(std::uint64_t store, const Machine& machine);
+  void note_confirmation(std::uint64_t store);
+  // `plumbd init --restore` has created this store. Its first disk may be gone before it answers.
+  void note_restore(std::uint64_t store) { restored_.insert(store); }
+
   // The cluster that the operator means: one that a command has made in place of the present one,
   // if that runs.
   std::uint64_t meant() const;
@@ -46,6 +53,13 @@ class Judge {
   bool has_objected() const { return recorder_.objection().has_value(); }
 
  private:
+  struct Init {
+    const Machine* first = nullptr;
+    std::size_t listed = 0;
+    std::set<NodeId> joined = {};  // machines
+  };
+
+  bool has_majority(std::uint64_t store);
   // Returns the store that has answered; zero if its answers do not count.
   std::uint64_t admit(const Process* process);
   void watch_outside(const Machine& machine);
@@ -57,6 +71,8 @@ class Judge {
   std::map<std::uint64_t, Keys> keys_;  // by store: the present one, and those begun on purpose
   std::optional<Keys> of_new_store_;
   bool has_given_up_ = false;
+  std::map<std::uint64_t, Init> inits_;  // by store
+  std::set<std::uint64_t> restored_;
   std::set<std::uint64_t> seen_;
   std::set<std::uint64_t> unreached_;      // founded where no survivor was in reach
   std::set<std::uint64_t> founded_empty_;  // its founder may be gone before a client reaches it

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "scenarios/procedures/store_kind.h"
 
@@ -194,6 +195,24 @@ void spoil(Plan& plan, Site& site, const Draw& draw) {
   }
 }
 
+void add_silence_and_init(Plan& plan, Site& site, const Draw& draw) {
+  const std::vector<Machine*> members = site.in_service();
+  const std::size_t cut_at = draw(2 * plan.size() + 1);
+  const bool runs_init = draw(2) == 0;
+  Plan spoiled;
+  for (std::size_t i = 0; i < plan.size(); ++i) {
+    Step step = plan[i];
+    if (i == cut_at) spoiled.push_back({Kind::kCutOff, members[draw(members.size())]});
+    if (runs_init && step.kind == Kind::kStart && step.machine != site.discovery) {
+      if (draw(3) == 0) spoiled.push_back({Kind::kCutOff, step.machine});
+      spoiled.push_back({Kind::kInit, step.machine});
+    }
+    step.is_silent = step.kind == Kind::kDie && draw(2) == 0;
+    spoiled.push_back(step);
+  }
+  plan = std::move(spoiled);
+}
+
 std::string describe(const Step& step) {
   constexpr std::array kWords = {"stops it",
                                  "starts it",
@@ -211,10 +230,13 @@ std::string describe(const Step& step) {
                                  "clones its machine",
                                  "finds the machine gone",
                                  "finds all machines without power",
-                                 "begins a second cluster on it"};
+                                 "begins a second cluster on it",
+                                 "runs `plumbd init` on it",
+                                 "finds the machine cut off"};
   return std::string("the operator ") + kWords.at(static_cast<std::size_t>(step.kind)) +
          (step.lacks_volume ? ", without its volume" : "") +
          (step.has_late_name ? ", and its name follows late" : "") +
+         (step.is_silent ? ", and silent" : "") +
          (step.is_interrupted ? ", which is interrupted" : "");
 }
 

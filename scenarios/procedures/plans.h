@@ -31,6 +31,8 @@ struct Step {
     kDie,       // the machine and its disk are gone; this is no step of the operator
     kCutPower,  // nor is this
     kStage,     // gives a machine that was in service to a second cluster
+    kInit,      // `plumbd init` without a backup, which no procedure has
+    kCutOff,    // the machine is silent until the procedure ends; no step of the operator
   };
 
   Kind kind = Kind::kAwait;
@@ -38,6 +40,7 @@ struct Step {
   bool is_interrupted = false;
   bool lacks_volume = false;
   bool has_late_name = false;
+  bool is_silent = false;  // a machine that dies sends no reset
 };
 
 using Plan = std::vector<Step>;
@@ -53,6 +56,8 @@ void spoil(Plan& plan, Site& site, const Draw& draw);
 // The flags for one occasion stay, and their nodes restart at the end. Few plans have such flags,
 // so spoil() alone would seldom lead to a start with them.
 void restart_with_flags(Plan& plan);
+// Machines fall silent, and the operator takes a node that waits for one that needs `plumbd init`.
+void add_silence_and_init(Plan& plan, Site& site, const Draw& draw);
 
 std::string describe(const Step& step);
 

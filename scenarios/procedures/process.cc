@@ -34,6 +34,10 @@ World& Process::listen_as(NodeId node) {
                                    memory_of(world_)});
 }
 
+Process* Process::callee_at(const Address& peers) const {
+  return machine_.silence == Machine::Silence::kNone ? site_.process_at(peers) : nullptr;
+}
+
 void Process::exit(const Error& error) {
   if (error.advice) machine_.advice = {*error.advice, machine_.node};
   site_.tell(machine_, "exits: " + error.sentence());
@@ -58,7 +62,7 @@ TakeAdvice Process::advice() {
 
 bool Process::calls(const Process& other) const {
   const auto link = links_.find(other.node());
-  return link != links_.end() && site_.process_at(link->second.address) == &other;
+  return link != links_.end() && callee_at(link->second.address) == &other;
 }
 
 void Process::note_survivors() {
@@ -90,7 +94,7 @@ bool Process::reaches(NodeId peer) const {
 }
 
 bool Process::has_double_at(Yield& /*yield*/, const Address& address) {
-  const Process* const other = site_.process_at(address);
+  const Process* const other = callee_at(address);
   return other != nullptr && other != this && other->node() == node() &&
          (store() == 0 || store() == other->store());
 }
@@ -103,7 +107,7 @@ void Process::call_peers() {
     if (is_alive(link.peer) || now < link.next_call) continue;
     link.pause = std::clamp(link.pause * 2, kCallPauseMin, kCallPauseMax);
     link.next_call = now + link.pause;
-    Process* const other = site_.process_at(link.address);
+    Process* const other = callee_at(link.address);
     if (other == nullptr || other->node() != peer) continue;
     link = {.address = link.address, .next_call = now, .peer = other->life()};
     greeted_by(peer, other->store() != 0);

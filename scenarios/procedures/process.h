@@ -49,6 +49,8 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
   World& listen_as(NodeId node);
   void note_survivors();
 
+  // The process that answers a call of this one; null if none does.
+  Process* callee_at(const Address& peers) const;
   void exit(const Error& error);
   // Ends `plumbd init`.
   Status end_init(const Result<std::uint64_t>& identity);

@@ -6,6 +6,7 @@
 #include "nodes/service/directory/start.h"
 #include "nodes/service/salvage/recover.h"
 #include "nodes/service/startup/member.h"
+#include "nodes/service/startup/occasion.h"
 #include "nodes/world/aside.h"
 #include "scenarios/procedures/process.h"
 #include "scenarios/procedures/store_kind.h"
@@ -96,7 +97,8 @@ class RaftProcess final : public Process, private startup::Host {
   }
 
   std::optional<directory::Contents> read_directory() override {
-    const auto found = directory::read_contents(place());
+    auto found = directory::read_contents(place());
+    if (found && found->has_data) found->is_unfinished = startup::is_unfinished(world_.disk);
     return found ? *found : directory::Contents{.has_data = true};
   }
 

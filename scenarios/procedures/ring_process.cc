@@ -81,6 +81,10 @@ class RingProcess final : public Process {
     options.addresses = {text_of(peers[node()]), text_of(machine().clients)};
     options.waits_for_ring = unit().no_bootstrap;
     options.expected_ring = unit().expected;
+    if (unit().joins) {
+      for (const Machine* const one : site_.in_service())
+        options.listed.push_back(text_of(one->clients));
+    }
     options.points = 8;
     options.timeout = seconds(1);
     options.listen_first = ring::kListenFirst;

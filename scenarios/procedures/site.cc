@@ -1,5 +1,7 @@
 #include "scenarios/procedures/site.h"
 
+#include <algorithm>
+
 #include "scenarios/procedures/process.h"
 
 namespace plumbline::procedures {
@@ -16,7 +18,7 @@ Process* Site::process_on(const Machine& machine) const {
 
 Process* Site::process_at(const Address& peers) const {
   for (const Machine& machine : machines) {
-    Process* const one = process_on(machine);
+    Process* const one = machine.silence == Machine::Silence::kNone ? process_on(machine) : nullptr;
     if (one != nullptr && one->unit().name == peers.host && simulation.now() >= machine.named_from)
       return one;
   }
@@ -40,7 +42,28 @@ std::vector<Machine*> Site::in_service() {
   return all;
 }
 
-void Site::start(Machine& machine) { simulation.start(machine.id); }
+std::size_t Site::count_listed(const Machine& machine) {
+  return std::max(machine.unit.peers.size(), machine.unit.joins ? in_service().size() : 1);
+}
+
+void Site::start(Machine& machine) {
+  if (machine.silence == Machine::Silence::kUntilStart)
+    set_silence(machine, Machine::Silence::kNone);
+  simulation.start(machine.id);
+}
+
+void Site::set_silence(Machine& machine, Machine::Silence silence) {
+  machine.silence = silence;
+  const auto is_silent = [](const Machine& one) { return one.silence != Machine::Silence::kNone; };
+  for (const NodeId other : simulation.nodes()) {
+    if (other == machine.id) continue;
+    const auto peer = std::ranges::find(machines, other, &Machine::id);
+    const network::LinkState link{.blocked = is_silent(machine) ||
+                                             (peer != machines.end() && is_silent(*peer))};
+    simulation.set_link(machine.id, other, link);
+    simulation.set_link(other, machine.id, link);
+  }
+}
 
 void Site::run(Machine& machine, Machine::Program program) {
   machine.program = program;

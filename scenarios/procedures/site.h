@@ -39,6 +39,8 @@ struct Unit {
 
 struct Machine {
   enum class Program : std::uint8_t { kNode, kRecover, kRecoverAside, kInit };
+  // Nothing reaches a silent machine, and it sends no reset.
+  enum class Silence : std::uint8_t { kNone, kCutOff, kUntilStart };
 
   NodeId id;  // in the simulation
   Address clients;
@@ -58,6 +60,7 @@ struct Machine {
   // Its cluster was whole, and the operator has touched neither its disk nor its flags since.
   bool is_intact = false;
   bool is_staging = false;  // it runs a second cluster, which the operator keeps apart
+  Silence silence = Silence::kNone;
 };
 
 // The machines of a store, with their names and disks.
@@ -67,17 +70,20 @@ class Site {
 
   // Null while the machine is down, or runs another program.
   Process* process_on(const Machine& machine) const;
-  // Null if the name leads nowhere, or no node listens there.
+  // Null if the name leads nowhere, or no node answers there.
   Process* process_at(const Address& peers) const;
   // Without those of the second cluster.
   std::vector<Process*> processes() const;
   std::vector<Machine*> in_service();
+  // How many nodes the command of the machine lists.
+  std::size_t count_listed(const Machine& machine);
   bool is_up(const Machine& machine) const { return simulation.is_up(machine.id); }
 
   void start(Machine& machine);
   // Begins a command of plumbd that ends by itself.
   void run(Machine& machine, Machine::Program program);
   void stop(const Machine& machine) { simulation.kill(machine.id); }
+  void set_silence(Machine& machine, Machine::Silence silence);
   // These stop the machine.
   void exchange_disks(Machine& machine);
   void empty(Machine& machine);

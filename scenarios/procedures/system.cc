@@ -91,7 +91,15 @@ class Client final : public Node {
     const Draw any = std::bind_front(&Client::draw, this);
     watch(console.judge);
     Hands hands(console, any);
-    hands.deploy(static_cast<std::size_t>(context_.scenario.cluster.nodes.low), draw(3) == 0);
+    const Draw more = [this, count = std::uint64_t{0}](std::size_t below) mutable {
+      return context_.random.below(key_for("procedures.silence_and_init").with(count++), below);
+    };
+    const auto nodes = static_cast<std::size_t>(context_.scenario.cluster.nodes.low);
+    if (console.site.uses_init && more(2) == 0) {
+      hands.deploy_listed(nodes, draw(3) == 0, 1 + more(nodes));
+    } else {
+      hands.deploy(nodes, draw(3) == 0);
+    }
     bool goes_on = Advisee(console, hands).settle();
     while (goes_on && operation_++ < context_.slot.spec.operations.high) {
       draws_ = 0;
@@ -101,6 +109,7 @@ class Client final : public Node {
       if (context_.random.below(key_for("procedures.restarts_with_flags"), 2) == 0)
         restart_with_flags(plan);
       for (std::size_t slips = draw(4); slips > 0; --slips) spoil(plan, console.site, any);
+      if (console.site.uses_init && more(2) == 0) add_silence_and_init(plan, console.site, more);
       hands.carry_out(plan);
       goes_on = Advisee(console, hands).settle();
     }

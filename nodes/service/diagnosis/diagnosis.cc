@@ -225,8 +225,11 @@ class Doctor {
       find("waits for the data of the cluster " + hex16(one.joined_store), Action::kStartEmpty);
     } else if (result_.store != 0 && !is_member(one.node)) {
       const bool may_join = one.data == Data::kFilling || !side_.has_quorum;
-      find("is no member of this store",
-           may_join && one.members.contains(one.node) ? Action::kWait : Action::kStop);
+      // If the members have lost their data, their advice needs this node.
+      const bool has_last_copy = side_.reports.size() == 1 &&
+                                 std::ranges::count(reports_, Data::kLost, &Report::data) != 0;
+      const bool stays = has_last_copy || (may_join && one.members.contains(one.node));
+      find("is no member of this store", stays ? Action::kWait : Action::kStop);
     } else if (one.is_displaced) {
       find("at " + one.server + " has lost its place to a process with the same number",
            Action::kRestart);

@@ -75,9 +75,8 @@ void Front::complete(Port& port) {
   add_grpc_routes(world_, port.http, port.grpc);
   if (refusal_) {
     port.grpc.wrap([this](Yield&, http2::ServerCall& call, const auto& next) -> http2::GrpcStatus {
-      Problem why = refusal_();
-      if (!why) why = find_hold(call.method());
-      if (why) return {http2::GrpcCode::kUnavailable, *why};
+      if (const Problem why = refusal_()) return {http2::GrpcCode::kUnavailable, *why};
+      if (const Problem why = find_hold(call.method())) return {options_.hold_code, *why};
       return next();
     });
   }

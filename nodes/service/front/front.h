@@ -27,7 +27,8 @@ struct FrontOptions {
   // Makes the answer to a request that this policy refuses. Absent: a line of text.
   std::function<http1::Response(int status, const std::string& why)> refuse = {};
   ServerHealth health = ServerHealth::kReadiness;
-  std::vector<Check> checks = {};  // these come first
+  std::vector<Check> checks = {};                             // these come first
+  http2::GrpcCode hold_code = http2::GrpcCode::kUnavailable;  // see Front::hold_while()
 };
 
 // What the clients of a node talk to, whatever its store: the servers for HTTP/1 and gRPC, with

@@ -13,10 +13,11 @@ namespace {
 constexpr Duration kLookAtLeaderEvery = milliseconds(250);
 
 void hold_for_members(Front& front, const replica::ReplicaOptions& options) {
-  // With these, an operator gets a token and adds the members.
-  front.hold_while(options.hold,
-                   {"/etcdserverpb.Cluster/", "/etcdserverpb.Auth/Authenticate",
-                    "/etcdserverpb.Maintenance/Status", "/v3/cluster/", "/v3/auth/authenticate"});
+  // An operator must be able to get a token and to add the members. A request that a member
+  // forwards has passed the hold of that member.
+  front.hold_while(options.hold, {"/etcdserverpb.Cluster/", "/etcdserverpb.Auth/Authenticate",
+                                  "/etcdserverpb.Maintenance/Status", "/v3/cluster/",
+                                  "/v3/auth/authenticate", "/plumbline.Member/", "/mkv.Peer/"});
   // If another cluster calls the node, a load balancer must send the clients to that one.
   const auto check = [&options](Yield&) {
     Problem why = options.hold();

@@ -22,6 +22,7 @@ void Introductions::set_receiver(Receiver receiver) {
   inner_.set_receiver(
       [this, receiver = std::move(receiver)](NodeId from, BytesView payload) mutable {
         if (payload.starts_with(kTag)) return learn(from, payload);
+        if (origin_.origin().listed() != 0) welcome(from);
         if (origin_.admit(from, payload)) receiver(from, payload);
       });
 }
@@ -85,6 +86,11 @@ void Introductions::learn(NodeId from, BytesView payload) {
   wire::PeerMessage answer;
   answer.set_pong(message.ping());
   send_own(from, answer);
+}
+
+// A new cluster counts its members by their addresses, and should serve as soon as they vote.
+void Introductions::welcome(NodeId peer) {
+  if (known_.contains(world_.self) && welcomed_.insert(peer).second) send_to(peer);
 }
 
 void Introductions::send_to(NodeId peer) {

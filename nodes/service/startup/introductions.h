@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "nodes/service/startup/origin_keeper.h"
@@ -51,6 +52,7 @@ class Introductions : public Transport {
   };
 
   void introduce();
+  void welcome(NodeId peer);
   void send_to(NodeId peer);
   void send_own(NodeId peer, wire::PeerMessage message);
   void learn(NodeId from, BytesView payload);
@@ -64,6 +66,7 @@ class Introductions : public Transport {
   std::map<NodeId, Known> known_;
   CountPing count_ping_;
   std::map<NodeId, int> unanswered_;  // pings in a row
+  std::set<NodeId> welcomed_;
 };
 
 }  // namespace plumbline::startup

@@ -131,8 +131,6 @@ class Preparation {
       return ignore("--restore, because the store of that backup runs, and has newer data");
     if (has_acted || callers.have_quorum) return refuse_fork("--restore");
     replica::begin_on_purpose(file_);
-    // Several first members need a majority to elect a leader anyway.
-    if (options_.members.size() == 1) await_listed(*file_.mutable_origin(), occasion_.listed);
     file_.set_created_at(here());
     is_empty_ = false;
     const Status saved = save();

@@ -180,16 +180,6 @@ class Map(WithJoinTo, EachRaftStore, unittest.TestCase):
         self.init(1)
         thread.join()
 
-    def test_a_start_that_restores_waits_for_its_list(self):
-        store = self.store.found()
-        store.load(PAIRS)
-        insist(store.ctl, "backup", "file")
-        store.unmount(1)
-        store.launch(1, "--node=1", f"--peer=1={store.peer(1)},2={store.peer(2)}", "--members=1",
-                     "--restore=file").await_line(WAITS)
-        self.assert_refuses(1)
-        self.assertEqual(store.grow(2).pairs(), PAIRS)
-
 
 class Mvcc(WithPeer, EachRaftStore, unittest.TestCase):
     kind = "mvcc"

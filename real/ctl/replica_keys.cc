@@ -14,7 +14,8 @@ Answer not_served(const client::Outcome& outcome) {
   switch (outcome.result) {
     case wire::ClientReply::NO_SPACE:
       return {Outcome::kRefused, "the leader's disk is full; free space there, or use transfer"};
-    case wire::ClientReply::NOT_LEADER: return {Outcome::kUnreachable, kNoLeader};
+    case wire::ClientReply::NOT_LEADER:
+      return {Outcome::kUnreachable, std::string(kNoLeader) + "; see `plumbctl status`"};
     case wire::ClientReply::UNSPECIFIED:
       return {Outcome::kUnreachable, "no server answered in time"};
     default:

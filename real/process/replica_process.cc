@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "nodes/log/owner.h"
+#include "nodes/raft/membership.h"
 #include "nodes/service/raft_front/raft_front.h"
 #include "nodes/service/startup/member.h"
 #include "nodes/world/memory_budget.h"
@@ -34,6 +35,8 @@ namespace {
 
 // In the store; see nodes/log/FORMAT.md.
 constexpr const char* kLogReserve = "log/reserve";
+constexpr Duration kVotesWithin = seconds(5);
+constexpr Duration kLookAtVotersEvery = milliseconds(20);
 
 void tell(NodeId self, const std::string& what, Notice::Level level = Notice::Level::kInfo) {
   log_notice(self, {level, what});
@@ -70,6 +73,7 @@ class ReplicaProcess final : public JoiningHost {
   Status open_directory();
   Status add_network(real::AsioWorldOptions& options);
   void listening(const Result<Address>& where);
+  void announce_as_voter(const std::string& addresses, Instant latest);
   void wind_down(int signal);
   std::vector<std::string> own_hosts() const;
   void read_files_again();
@@ -247,7 +251,7 @@ void ReplicaProcess::listening(const Result<Address>& where) {
     leave(exit_of(ready.error()), line_of(ready.error()));
   std::string text;
   for (const Address& one : addresses_) text += (text.empty() ? "" : " and ") + text_of(one);
-  announce_ready(world_->world().self, text);
+  announce_as_voter(text, world_->world().clock.now() + kVotesWithin);
   notify({Notice::Level::kInfo, "runs version " PLUMBLINE_VERSION});
   if (!directory_->warning().empty()) {
     tell(world_->world().self, directory_->warning(), Notice::Level::kWarning);
@@ -261,6 +265,17 @@ void ReplicaProcess::listening(const Result<Address>& where) {
   member_.begin(addresses_.front(), settings_.tls.clients.has_certificate(),
                 std::bind_front(&real::Meters::count_ping, &*meters_));
   start_logbook();
+}
+
+// A script may write as soon as all nodes are ready, and a new cluster counts only its voters.
+void ReplicaProcess::announce_as_voter(const std::string& addresses, Instant latest) {
+  const replica::ReplicaOptions& options = replica_->options();
+  World& world = world_->world();
+  if (!options.hold() || raft::is_voter(replica_->core()->configuration(), options.self) ||
+      world.clock.now() >= latest)
+    return announce_ready(world.self, addresses);
+  world.tasks.call_at(world.clock.now() + kLookAtVotersEvery,
+                      [this, addresses, latest] { announce_as_voter(addresses, latest); });
 }
 
 void ReplicaProcess::notify(const Notice& notice) const {

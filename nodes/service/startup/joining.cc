@@ -101,6 +101,7 @@ class GroupJoin {
       }
       return {};
     }
+    greet_other_kinds(yield, world, servers);
     const Result<Probed> chosen = choose_server(servers);
     if (Status found = chosen ? find_leader(yield, world, *chosen) : chosen.error(); !found)
       return found;
@@ -121,6 +122,18 @@ class GroupJoin {
       one = ask_servers(yield, world, {one}, kHintPatience).front();
       one.fails_handshake = !one.status && !one.is_late;
     }
+  }
+
+  // Such a node refuses the call at its port for peers, and so logs the mismatch too.
+  void greet_other_kinds(Yield& yield, World& world, const std::vector<Probed>& servers) const {
+    std::vector<Probed> others;
+    for (const Probed& one : servers) {
+      if (!is_of_other_kind(one) || !request_.route) continue;
+      const NodeId node(one.status->node());
+      if (const auto address = parse_address(addresses_in(*one.status, node.value).for_nodes()))
+        others.push_back({text_of(*address), request_.route(node, *address)});
+    }
+    ask_servers(yield, world, others, kHintPatience);
   }
 
   // Only silence, and an empty node that waits too, leave room for a new cluster.

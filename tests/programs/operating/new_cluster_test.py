@@ -1,7 +1,7 @@
 """A new cluster serves only with most of its listed nodes: new_cluster_test.py PROGRAMS."""
 
 import shutil
-import socket
+import socketserver
 import threading
 import unittest
 
@@ -174,11 +174,12 @@ class Map(WithJoinTo, EachRaftStore, unittest.TestCase):
 
     def test_a_proxy_whose_node_is_down_is_silence(self):
         host, port = self.store.address(2).split(":")
-        proxy = self.enterContext(socket.create_server((host, int(port))))
-        thread = threading.Thread(target=lambda: [proxy.accept()[0].close() for _ in range(2)])
-        thread.start()
+        # It closes each connection at once.
+        proxy = socketserver.TCPServer((host, int(port)), socketserver.BaseRequestHandler)
+        self.enterContext(proxy)
+        threading.Thread(target=proxy.serve_forever).start()
+        self.addCleanup(proxy.shutdown)
         self.init(1)
-        thread.join()
 
 
 class Mvcc(WithPeer, EachRaftStore, unittest.TestCase):
@@ -256,6 +257,13 @@ class Addresses(unittest.TestCase):
                 store.nodes[2].await_line(f"kind {other}, not {kind}")
                 until(lambda: store.is_ready(1))
                 self.assertNotIn("returns as", store.nodes[1].log())
+
+    def test_a_node_of_another_kind_joins_no_cluster(self):
+        store = self.enterContext(SlippingStore("map")).found().grow(2)
+        store.kind = "controller"
+        node = store.launch(3, "--no-bootstrap", f"--join-to={store.address(2)}")
+        self.assertNotIn("plumbd init", node.await_line("kind map, not controller")[0])
+        store.nodes[2].await_line("kind controller, not map")
 
 
 if __name__ == "__main__":

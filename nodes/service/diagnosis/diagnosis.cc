@@ -82,7 +82,7 @@ class Doctor {
     for (const Report& one : reports_) one.waits_for.empty() ? examine(one) : examine_waiting(one);
     for (const Report* const one : side_.reports) examine_callers(*one);
     // This may end the doubts of the nodes that wait.
-    std::ranges::stable_partition(result_.findings, [](const Finding& one) {
+    std::stable_partition(result_.findings.begin(), result_.findings.end(), [](const Finding& one) {
       return one.advice.action == Action::kUndoInit;
     });
     const auto is_in = [this](const Report& one) { return is_member(one.node); };

@@ -92,9 +92,10 @@ void Requests::make_way() {
   group_.drive(raft::TransferLeadership{});
 }
 
-// Without writes any member may lead.
+// Without writes any member may lead. If no quorum has space, another leader would refuse the same
+// writes, and each election would only interrupt reads and deletes.
 void Requests::disk_stays_full() {
-  if (needs_space_) make_way();
+  if (needs_space_ && !(log_.has_space_for_deletes() && quorum_lacks_space())) make_way();
 }
 
 void Requests::leadership_changed() {

@@ -214,22 +214,19 @@ Status resume_take_over(Yield& yield, Disk& disk, std::string_view root, LogInde
   const auto names = disk.list(yield, root);
   if (!names) return names.error().code == Errc::kNotFound ? Status() : names.error();
   std::uint64_t loaded = 0;
-  std::uint64_t last = 0;
   for (const std::string& name : *names) {
     const auto number = number_of_state(name);
     if (!number) continue;
-    last = std::max(last, *number);
     const Result<bool> fits = is_loaded_for(yield, disk, state_path(root, *number), index);
     if (!fits) return fits.error();
     if (*fits) loaded = std::max(loaded, *number);
   }
   if (loaded == 0) return {};
   // The fallback of a large commit of the former state would hide it.
-  if (loaded != last) {
-    Status moved = disk.rename(yield, state_path(root, loaded), state_path(root, last + 1));
-    if (moved) moved = disk.sync_directory(yield, root);
-    if (!moved) return moved;
-    loaded = last + 1;
+  for (const std::string& name : *names) {
+    const std::uint64_t number = number_of_state(name).value_or(0);
+    if (number <= loaded) continue;
+    if (Status gone = remove_folder(yield, disk, state_path(root, number)); !gone) return gone;
   }
   return unmark_loaded(yield, disk, state_path(root, loaded));
 }

@@ -148,11 +148,11 @@ class Long(OnVolumes):
 
     def test_a_member_that_has_missed_much_is_rebuilt_although_two_states_do_not_fit(self):
         def check(store):
-            store.begin_on_volumes(400, 400, 400)
-            while len(store.keys) < 200:
+            store.begin_on_volumes(600, 600, 600)
+            while len(store.keys) < 280:
                 until(store.put_next)
             store.kill(3)
-            while len(store.keys) < 250:
+            while len(store.keys) < 370:
                 until(store.put_next)
             store.again(3)
             await_whole(store)

@@ -66,7 +66,7 @@ class Settings {
                snapshot_send, notice, nodes, store, make_machine, encode_command, encode_read,
                authorize, reason_of, serve_http, serve_other_http, protocol, heals, state_folders,
                rewritten_bytes_max, frees_space, clients_connect_early, listen_first,
-               needs_all_founders, greeted, joined_store, origin, advised, refusal, describe)
+               needs_all_founders, greeted, joined_store, origin, advised, refusal, describe, hold)
   PLUMB_FIELDS(storage::EngineOptions, flush_bytes, cache_bytes, table_bytes, caches_indexes,
                group_of, open_tables_max, large_commit_bytes)
   PLUMB_FIELDS(watch::Watches::Options, shared_bytes, response_bytes, stream_bytes)
@@ -95,7 +95,7 @@ class Settings {
   PLUMB_FIELDS(ring::Options, self, addresses, founders, book, replaces, copies, quorums, points,
                hash, merger, timeout, tombstone_ttl, interval, page_bytes, requests_max,
                hint_bytes_max, notice, refused, protocol, waiting_bytes_max, backup, listen_first,
-               advised, waits_for_ring, expected_ring)
+               advised, waits_for_ring, expected_ring, listed)
 #undef PLUMB_FIELDS
 
   std::map<std::string, std::int64_t> values_;

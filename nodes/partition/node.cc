@@ -167,7 +167,10 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
     return flushed;
   }
   std::uint64_t flush_bytes() const override { return parts().storage().flush_bytes(); }
-  std::uint64_t bytes() const override { return parts().storage().bytes(); }
+  // The own tables still have deleted rows, and the planner counts rows before their compression.
+  std::uint64_t bytes_on(NodeId node) const override {
+    return std::min(parts().storage().bytes(), all->planner.bytes_on(node).value_or(UINT64_MAX));
+  }
   std::unique_ptr<machine::Machine> make_machine(GroupId group) override {
     return partition::make_machine(all->context.parts, group);
   }

@@ -38,6 +38,7 @@ void PlannerLoop::run(Yield& yield) {
     const Duration round = context_.options.planner.round * (1 + groups / kGroupsOfARound);
     if (!may_plan() || (!is_on() && context_.world.clock.now() >= watched_until_)) {
       observer_.reset();
+      loads_.clear();
       context_.pause(yield, context_.options.planner.round);
       continue;
     }
@@ -73,6 +74,7 @@ bool PlannerLoop::begin_steps(Yield& yield) {
   if (surveyed_members_ != context_.node.core()->configuration_index()) return false;
   const Instant now = context_.world.clock.now();
   const planner::Plan plan = planner::make_plan(context_.registry(), observer_->survey(now));
+  loads_ = plan.loads;
   if (context_.options.on_plan) context_.options.on_plan(context_.registry(), plan);
   std::vector<mkv::Call> calls;
   for (const planner::Step& step : plan.steps) {
@@ -97,6 +99,13 @@ bool PlannerLoop::begin_steps(Yield& yield) {
   // The answers do not matter: a step that is still needed is in a later plan.
   router_.send_all(yield, calls);
   return plan.is_held_back || !plan.steps.empty();
+}
+
+std::optional<std::uint64_t> PlannerLoop::bytes_on(NodeId node) const {
+  for (const mkv::PlanResponse::Load& load : loads_) {
+    if (load.node() == node.value && is_on()) return load.bytes();
+  }
+  return std::nullopt;
 }
 
 mkv::Reply PlannerLoop::answer(Yield& yield, Instant deadline) {

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "nodes/partition/planner/observer.h"
 #include "nodes/partition/router.h"
@@ -16,6 +18,8 @@ class PlannerLoop {
   void run(Yield& yield);
   // For a call of the kind PLAN, also while the planner is off.
   mkv::Reply answer(Yield& yield, Instant deadline);
+  // Of the rows of that node, by the last plan. None: the planner is off.
+  std::optional<std::uint64_t> bytes_on(NodeId node) const;
 
  private:
   bool may_plan() const;
@@ -27,6 +31,7 @@ class PlannerLoop {
   Context& context_;
   Router& router_;
   std::optional<planner::Observer> observer_;
+  std::vector<mkv::PlanResponse::Load> loads_;
   Signal observed_;
   LogIndex surveyed_members_;  // the configuration of the last round
   Instant watched_until_;      // an operator looks at the plan

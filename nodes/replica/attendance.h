@@ -62,7 +62,9 @@ class Attendance : public Transport {
     is_needed_ = std::move(is_needed);
   }
   // A leader lets a node give up its state only if one of this size would fit there.
-  void set_state_bytes(std::function<std::uint64_t()> bytes) { state_bytes_ = std::move(bytes); }
+  void set_state_bytes(std::function<std::uint64_t(NodeId)> bytes) {
+    state_bytes_ = std::move(bytes);
+  }
   // Called again and again while the disk is full.
   void disk_stays_full();
   bool takes_part() const { return !witness_ || witness_->takes_part(); }
@@ -115,10 +117,11 @@ class Attendance : public Transport {
 
   static constexpr Duration kGiveUpAfter = seconds(10);
   witness::GivingUp giving_up_{kGiveUpAfter};
-  std::function<std::uint64_t()> state_bytes_;
+  std::function<std::uint64_t(NodeId)> state_bytes_;
   std::uint64_t room_ = 0;  // Stuck::room, by the last measurement
   Instant measure_room_at_;
   std::uint32_t measured_for_ = 0;  // Stuck::number
+  Instant hand_over_at_;
 };
 
 }  // namespace plumbline::replica

@@ -34,6 +34,14 @@ void Attendance::disk_stays_full() {
     measure_room_at_ = world_.clock.now() + kMeasureRoomEvery;
   }
   if (world_.clock.now() < measure_room_at_) return;
+  // Only another leader can permit it. The first group of a partitioned store gets no writes that
+  // would make its leader hand over.
+  const raft::Raft& core = *group_->core();
+  if (core.leading() != nullptr && world_.clock.now() >= hand_over_at_ &&
+      core.others_can_lead(!log_.waits_for_space())) {
+    hand_over_at_ = world_.clock.now() + kGiveUpAfter;
+    group_->hand_over();
+  }
   measure_room_at_ = Instant::never();
   world_.tasks.spawn("measure room", [this](Yield& yield) {
     const auto names = names_of_replica(yield);
@@ -53,7 +61,7 @@ witness::Stamp Attendance::stamp_for(NodeId to) {
     return stamp;
   stamp.may_give_up = giving_up_.permit(to, {.core = *group_->core(),
                                              .now = world_.clock.now(),
-                                             .state_bytes = state_bytes_ ? state_bytes_() : 0,
+                                             .state_bytes = state_bytes_ ? state_bytes_(to) : 0,
                                              .returning = returning_nodes(),
                                              .needs_all_members = static_cast<bool>(is_needed_)});
   return stamp;

@@ -49,8 +49,9 @@ class GroupHost {
   virtual Status flush(Yield& yield) = 0;
   // The disk space that flush() may need. The node reserves it.
   virtual std::uint64_t flush_bytes() const { return 0; }
-  // About the disk space of the states of all groups on this node.
-  virtual std::uint64_t bytes() const { return 0; }
+  // At the leader of the first group: about the disk space that the hosted groups of this node
+  // would take after a rebuild.
+  virtual std::uint64_t bytes_on(NodeId /*node*/) const { return 0; }
   // An empty machine, for open() or load().
   virtual std::unique_ptr<machine::Machine> make_machine(GroupId group) = 0;
 

@@ -97,8 +97,9 @@ Replica::Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* ho
     groups_[id] = std::make_unique<Group>(attendance_->world(), log_, deadlines_, std::move(own));
   }
   first_ = groups_.at(first.group).get();
-  attendance_->set_state_bytes(
-      [this] { return state().bytes() + (group_host_ == nullptr ? 0 : group_host_->bytes()); });
+  attendance_->set_state_bytes([this](NodeId node) {
+    return state().bytes() + (group_host_ == nullptr ? 0 : group_host_->bytes_on(node));
+  });
   clients_ = std::make_unique<ClientPort>(world_, first_->options(), groups_);
   clients_->add_to_status([this](wire::Status& status) { describe_node(status); });
   world_.tasks.spawn("recover", [this](Yield& yield) { recover(yield); });

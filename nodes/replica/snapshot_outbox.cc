@@ -1,5 +1,6 @@
 #include "nodes/replica/snapshot_outbox.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "nodes/base/marks.h"
@@ -18,6 +19,7 @@ const trace::Probe kGaveUp{"replica.snapshot_transfer_given_up", trace::Probe::N
 const trace::Probe kResumed{"replica.snapshot_transfer_resumed", trace::Probe::Need::kOptional};
 // After a refusal for lack of space.
 constexpr Duration kOfferAgainAfter = milliseconds(500);
+constexpr Duration kCatchUpWithin = seconds(1);
 
 }  // namespace
 
@@ -57,6 +59,15 @@ SnapshotOutbox::State SnapshotOutbox::state_of(ReplicaId to) const {
   return {found->second->sender->acknowledged_bytes(), found->second->sender->total_bytes()};
 }
 
+bool SnapshotOutbox::is_delivering() const {
+  return world_.clock.now() < catches_up_until_ ||
+         std::ranges::any_of(transfers_, [](const auto& one) {
+           const SnapshotSender* const sender = one.second->sender.get();
+           return sender != nullptr && sender->state() == SnapshotSender::State::kSending &&
+                  sender->acknowledged_bytes() > 0;
+         });
+}
+
 bool SnapshotOutbox::goes_on(const Transfer& transfer) {
   const auto found = transfers_.find(transfer.message.to);
   const bool replaced = found == transfers_.end() || found->second.get() != &transfer;
@@ -70,6 +81,8 @@ void SnapshotOutbox::run(Yield& yield, const std::shared_ptr<Transfer>& transfer
     while (goes_on(*transfer)) pump(yield, *transfer);
     const SnapshotSender& sender = *transfer->sender;
     if (sender.state() == SnapshotSender::State::kGaveUp) world_.trace.reached(kGaveUp);
+    if (sender.state() == SnapshotSender::State::kDone)
+      catches_up_until_ = world_.clock.now() + kCatchUpWithin;
     world_.trace.emit(kEnded, to.value, transfer->source.content.index.value,
                       sender.acknowledged_bytes(), static_cast<std::uint64_t>(sender.state()));
   }

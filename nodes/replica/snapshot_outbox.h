@@ -50,6 +50,8 @@ class SnapshotOutbox {
   void acknowledged(const SnapshotAck& ack);
   // Of what is under way to a replica; zeros when nothing is.
   State state_of(ReplicaId to) const;
+  // A replica accepts a snapshot, or has just received one and now needs the entries after it.
+  bool is_delivering() const;
 
  private:
   struct Transfer {
@@ -76,6 +78,7 @@ class SnapshotOutbox {
   std::map<ReplicaId, std::shared_ptr<Transfer>> transfers_;
   std::uint64_t next_number_ = 1;
   std::uint32_t fibers_ = 0;
+  Instant catches_up_until_;
 };
 
 }  // namespace plumbline::replica

@@ -205,10 +205,12 @@ Status Snapshots::take_snapshot(Yield& yield) {
   former_ = nullptr;
   applied_bytes_ -= taken.applied_bytes;
   segments_ = taken.segments;
+  last_bytes_ = bytes;
   const bool for_segment =
       std::exchange(for_segment_, false) || marks::unusual("snapshot.no_trailing_entries");
+  const bool for_space = log_.is_full() && !keeps_log_for_transfer();
   group_.drive(
-      raft::SnapshotTaken{.meta = taken.meta, .keep_trailing = !log_.is_full() && !for_segment});
+      raft::SnapshotTaken{.meta = taken.meta, .keep_trailing = !for_space && !for_segment});
   return {};
 }
 
@@ -324,15 +326,22 @@ void Snapshots::drop_checkpoint() {
   checkpoint_.reset();
 }
 
+// Otherwise the follower would need a second snapshot, which may not fit beside the first. Only a
+// leader that cannot even take deletes puts its own space first.
+bool Snapshots::keeps_log_for_transfer() const {
+  return outbox_ != nullptr && outbox_->is_delivering() && log_.has_space_for_deletes();
+}
+
 // Everything in the log that a snapshot can stand for is to go.
 void Snapshots::shorten_log() {
   drop_checkpoint();
+  if (keeps_log_for_transfer()) return;
   if (core().base().index < core().snapshot().index) {
     group_.drive(raft::SnapshotTaken{.meta = core().snapshot(), .keep_trailing = false});
   }
   // After deletes, the file of a new snapshot is smaller than the last one.
-  const bool may_gain =
-      log_.segments() > 1 || (log_.has_space_for_deletes() && !group_.machine()->durable());
+  const bool has_shrunk = !group_.machine()->durable() && group_.snapshot_bytes() < last_bytes_;
+  const bool may_gain = log_.segments() > 1 || (log_.has_space_for_deletes() && has_shrunk);
   // While the machine lags, new entries would use up the reserve before a snapshot could free
   // anything. Then not even the record of that snapshot would fit, and the disk would stay full.
   const LogIndex last = std::min(group_.last_to_apply(), core().durable_index());
@@ -377,6 +386,7 @@ void Snapshots::note_replaced() {
   checkpoint_ = nullptr;  // it would keep all files of the former machine
   applied_bytes_ = 0;
   segments_ = log_.segments_created();
+  last_bytes_ = group_.snapshot_bytes();
 }
 
 void Snapshots::open_outbox(SnapshotOutbox::Ports ports) {

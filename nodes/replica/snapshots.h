@@ -89,6 +89,7 @@ class Snapshots {
   const raft::Raft& core() const;
   void snapshot_loop(Yield& yield);
   void drop_checkpoint();
+  bool keeps_log_for_transfer() const;
   Status take_snapshot(Yield& yield);
   Result<bool> write_file(Yield& yield, Taken& taken);
   Status write_chunks(Yield& yield, const Taken& taken, log::SnapshotWriter& file);
@@ -114,6 +115,7 @@ class Snapshots {
   // Payloads applied since the last snapshot, and segments of the log when that was begun.
   std::uint64_t applied_bytes_ = 0;
   std::uint64_t segments_ = 0;
+  std::uint64_t last_bytes_ = UINT64_MAX;  // of that snapshot, if it is known
   // The newest one is missing or was found unreadable: another is taken at once.
   bool renew_ = false;
   // One is to free space, and is not written yet.

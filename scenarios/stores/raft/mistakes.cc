@@ -186,14 +186,24 @@ void RaftCluster::follow_healing(NodeId node) {
            name_of(node) + " runs as " + raft::describe(identity.replica) +
                " until a peer stops it, although it knows that its disk was wiped");
     } else if (!is_expected && !disk_was_damaged(node)) {
-      fail("healthy-member-stays", name_of(node) + " gives up the data of " +
-                                       raft::describe(identity.replica) +
-                                       ", although nothing has happened to its disk");
+      // A member that lacks space may give up its data, but only one at a time.
+      const bool lacks_space = excuses().may_lack_space(node, now(), now());
+      const bool is_second = std::ranges::any_of(nodes(), [&](NodeId other) {
+        return other != node && is_forgetful(other) && identities_.at(other).has_lacked_space;
+      });
+      identity.has_lacked_space = lacks_space;
+      if (!lacks_space || is_second) {
+        fail("healthy-member-stays",
+             name_of(node) + " gives up the data of " + raft::describe(identity.replica) +
+                 (lacks_space ? ", although another member has just done so"
+                              : ", although nothing has happened to its disk"));
+      }
     }
     identity.forgetful = identity.replica;
   } else if (running->core() != nullptr && running->core()->self() > identity.replica) {
     if (!identity.in_options) identity.in_options = identity.replica;
     identity.replica = running->core()->self();
+    identity.has_lacked_space = false;
     seats_[identity.replica] = node;
   }
 }

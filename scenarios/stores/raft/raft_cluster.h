@@ -104,7 +104,8 @@ class RaftCluster : public SimCluster, public Group {
     // In a store that began without recorded starts, a founder that has synced no entry of a leader
     // has the same disk as an emptied member. It has no data to give up, and must be treated alike.
     bool looks_emptied = false;
-    bool has_had_entries = false;  // of a leader, on its disk
+    bool has_had_entries = false;   // of a leader, on its disk
+    bool has_lacked_space = false;  // and has given up its present replica for that
   };
   // What an operator has copied.
   struct Copy {

@@ -1,6 +1,7 @@
 """Whatever a store has accepted can be rebuilt, restored and compacted on volumes of the same size:
 equal_volumes_test.py PROGRAMS."""
 
+import contextlib
 import json
 import re
 import shutil
@@ -25,6 +26,15 @@ def await_whole(store):
 
     until(is_whole, lambda: str(store.ctl("status", text=True)))
     store.await_three_copies()
+
+
+def bytes_of_state(store):
+    """Of the files of node 1's storage engine. A compaction may remove one meanwhile."""
+    total = 0
+    for one in store.path.glob("n1/store/*/?/*"):
+        with contextlib.suppress(FileNotFoundError):
+            total += one.stat().st_size
+    return total
 
 
 def replace_disk(store, n, mib):
@@ -149,10 +159,10 @@ class Long(OnVolumes):
     def test_a_member_that_has_missed_much_is_rebuilt_although_two_states_do_not_fit(self):
         def check(store):
             store.begin_on_volumes(600, 600, 600)
-            while len(store.keys) < 280:
+            while bytes_of_state(store) < 270 << 20:
                 until(store.put_next)
             store.kill(3)
-            while len(store.keys) < 370:
+            for _ in range(70):
                 until(store.put_next)
             store.again(3)
             await_whole(store)
@@ -168,8 +178,7 @@ class Long(OnVolumes):
             while any(store.put_next() or not store.is_full(1) for _ in range(2)):
                 pass
             delete(store, store.keys[::5], 1)
-            tables = sum(one.stat().st_size for one in store.path.glob("n1/store/*/?/*.sst"))
-            self.assertLess(tables, 1.05 * len(store.keys) * store.size)
+            self.assertLess(bytes_of_state(store), 1.05 * len(store.keys) * store.size)
             until(store.put_next)
 
         self.for_each(("mvcc",), check, size=LARGE_VALUE)

@@ -11,7 +11,8 @@
 namespace plumbline::http2 {
 namespace {
 
-constexpr std::int32_t kConnectionWindowBytes = 1 << 20;
+// For one round trip. It takes no memory: the windows of the calls limit what is kept.
+constexpr std::int32_t kConnectionWindowBytes = 16 << 20;
 constexpr std::size_t kFramingBytes = 64;  // around the message of a short answer
 
 }  // namespace

@@ -7,10 +7,12 @@
 namespace plumbline::fiber {
 
 struct Turns::Queue {
-  // After a waiter has given up.
+  // After the oldest waiter has given up.
   static constexpr std::size_t kTurnsForNewest = 64;
   // So a patient client is served during an overload too.
   static constexpr std::size_t kOldestEvery = 16;
+  // All waiters are checked so often while one of them moves through the queue.
+  static constexpr std::size_t kSweeps = 4;
 
   void grant(Turn& turn) {
     running += turn.weight_;
@@ -23,10 +25,19 @@ struct Turns::Queue {
     turn.is_waiting_ = false;
   }
 
+  // A waiter that leaves before an older one is only less patient, and must not cost that its turn.
   void drop(Turn& turn) {
+    if (&turn == waiting.front()) turns_for_newest = kTurnsForNewest;
     remove(turn);
     turn.decided.set();
-    turns_for_newest = kTurnsForNewest;
+  }
+
+  void sweep_sometimes() {
+    if (++steps * kSweeps < waiting.size()) return;
+    steps = 0;
+    for (auto next = waiting.begin(); next != waiting.end();) {
+      if (Turn& turn = **next++; turn.cancellation_.is_cancelled()) drop(turn);
+    }
   }
 
   Turn& choose() {
@@ -36,7 +47,7 @@ struct Turns::Queue {
   }
 
   void advance() {
-    while (!waiting.empty()) {
+    for (sweep_sometimes(); !waiting.empty(); sweep_sometimes()) {
       if (waiting.front()->cancellation_.is_cancelled()) {
         drop(*waiting.front());
       } else if (waiting.back()->cancellation_.is_cancelled()) {
@@ -56,6 +67,7 @@ struct Turns::Queue {
   std::list<Turn*> waiting;
   std::size_t turns_for_newest = 0;
   std::size_t choices = 0;
+  std::size_t steps = 0;  // since the last sweep
 };
 
 Turns::Turn::Turn(std::shared_ptr<Queue> queue, Cancellation cancellation, std::size_t weight)

@@ -11,7 +11,7 @@ namespace plumbline::fiber {
 
 // Limits the requests that run at a time. The others wait, and are dropped if they are cancelled.
 //
-// Waiters begin in their order until one of them gives up. The oldest ones would then time out
+// Waiters begin in their order until the oldest gives up. The next ones would then time out
 // while they run, so most turns go to the newest (adaptive LIFO: Maurer, "Fail at Scale", 2015).
 class Turns {
   struct Queue;

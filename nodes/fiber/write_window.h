@@ -10,12 +10,13 @@ namespace plumbline {
 // Limits the writes of clients that a node has begun and not finished. A write that has begun
 // cannot be taken back, so the excess of an overload must wait here, in the order of turns.h.
 //
-// The window grows while writes finish quickly, and shrinks while they are slow. The scans of
-// partitions cannot be taken back either, so they wait in a window of their own.
+// The window widens while writes end for clients that still wait, however long they take, and
+// narrows when they end too late. The scans of partitions cannot be taken back either, so they wait
+// in a window of their own.
 //
-// After a client has given up in the queue, the window sheds load for some seconds: it refuses each
-// write that has waited for a quarter of a second. Otherwise the queue would hold all writes until
-// their timeouts, and each of those would cost its client's connection.
+// While many clients leave the head of the queue, the queue has a limit, and sheds its oldest
+// writes beyond it. Otherwise it would hold all writes until their timeouts, and each of those
+// would cost its client's connection.
 class WriteWindow {
  public:
   // Held until the write has finished. Null: the write must not begin, and is refused.
@@ -29,8 +30,8 @@ class WriteWindow {
   // The same without a stack. Calls `then` at once, or later from another task.
   void enter(const Cancellation& cancellation, std::size_t bytes, UniqueFunction<void(Pass)> then);
 
-  // The log has refused this write as overloaded. Its place stays taken for a while, or else the
-  // whole queue would follow at once, and be refused too. `pass` may be null.
+  // The log has refused this write as overloaded, so the window narrows. Its place stays taken for
+  // a while, or else the whole queue would follow at once, and be refused too. `pass` may be null.
   static void note_refusal(Pass pass);
 
  private:

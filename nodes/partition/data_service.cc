@@ -18,7 +18,7 @@ const trace::Probe kForwarded{"partition.forwarded", trace::Probe::Need::kOption
 
 constexpr int kTxnOperationsMax = 128;
 constexpr int kLocatedMax = 1000;
-constexpr std::size_t kScanWeightBytes = 8 << 10;  // so at least 64 run at a time
+constexpr std::size_t kScanWeightBytes = 32 << 10;  // so 16 to 224 run at a time
 
 std::size_t result_bytes_max(const mkv::Command& command) {
   std::size_t bytes = 0;

@@ -269,9 +269,12 @@ void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group
   }
   // A follower answers reads by itself.
   if (auto leader = request.has_get() ? std::nullopt : relay_->find_leader(*group, request)) {
-    return relay_->forward(
-        *group, *leader, std::move(request),
-        [client, room, pass](wire::ClientReply reply) { client->reply(std::move(reply)); });
+    return relay_->forward(*group, *leader, std::move(request),
+                           [client, room, pass](wire::ClientReply reply) {
+                             if (reply.result() == wire::ClientReply::OVERLOADED)
+                               WriteWindow::note_refusal(pass);
+                             client->reply(std::move(reply));
+                           });
   }
   KeyRequest keys{client, group, request.id(), std::move(room)};
   if (request.has_get()) {

@@ -35,6 +35,14 @@ Incarnation draw_incarnation(World& world) {
   return Incarnation(static_cast<std::uint32_t>(world.random.bits(Key("ring.incarnation"))));
 }
 
+// The more operations are open, the longer their requests wait in the owners' queues. Repeating
+// them all at the usual rate would multiply that load.
+Duration wait_for_answers(std::size_t open) {
+  constexpr std::size_t kOpenPerStep = 24;
+  constexpr std::size_t kStepsMax = 10;
+  return kAskAgainAfter * static_cast<std::int64_t>(std::min(1 + open / kOpenPerStep, kStepsMax));
+}
+
 }  // namespace
 
 Processor::Processor(World& world, const Options& options, LocalKVRepo& local, RemoteKVRepo& remote,
@@ -130,7 +138,8 @@ bool Processor::coordinate(Yield& yield, const Bytes& key, Operation& operation,
     // stands in for a silent owner (a sloppy quorum), because a read quorum could miss that node.
     changed.clear();
     ask_silent(call, key, operation);
-    changed.wait_until(yield, world_.tasks, std::min(end, world_.clock.now() + kAskAgainAfter));
+    changed.wait_until(yield, world_.tasks,
+                       std::min(end, world_.clock.now() + wait_for_answers(open_.size())));
   }
   open_.erase(call.number());
   // A write that ends in step 1 is reported as failed, so no hint may make it take effect later.

@@ -6,7 +6,6 @@ Exits with status 1 if a lease has expired. Needs Debian's own Python.
 import argparse
 import asyncio
 import collections
-import contextlib
 import signal
 import statistics
 import sys
@@ -16,39 +15,17 @@ import grpc
 from etcd3 import etcdrpc
 
 from support import Cluster, insist
+from support.slow_links import start_far_apart
 
-ONE_WAY = 0.005  # seconds
+ROUND_TRIP = 0.01  # seconds
 TTL = 10
 NO_PROXY = [("grpc.enable_http_proxy", 0)]
 CASES = ("leader", "follower", "frozen-leader")
 
 
-async def carry(reader, writer):
-    loop = asyncio.get_running_loop()
-    with contextlib.suppress(OSError):
-        while data := await reader.read(1 << 16):
-            loop.call_later(ONE_WAY, writer.write, data)
-    loop.call_later(ONE_WAY, writer.close)
-
-
-async def open_proxy(address, target):
-    async def serve(reader, writer):
-        try:
-            far_reader, far_writer = await asyncio.open_connection(*target.split(":"))
-            await asyncio.gather(carry(reader, far_writer), carry(far_reader, writer))
-        except (OSError, asyncio.CancelledError):
-            writer.close()
-
-    return await asyncio.start_server(serve, *address.split(":"))
-
-
 async def start_members(nodes):
-    """Returns the leader. The proxy of node N has the peer port of node N + 3."""
-    proxies = {node.number: nodes.peer(node.number + 3) for node in nodes}
-    peers = ",".join(f"{number}={address}" for number, address in proxies.items())
-    for node in nodes:
-        nodes.callback((await open_proxy(proxies[node.number], node.peer)).close)
-        await asyncio.to_thread(node.start, "--listen-peers", node.peer, peers=peers)
+    """Returns the leader."""
+    await asyncio.to_thread(start_far_apart, nodes, ROUND_TRIP)
     for node in nodes:
         await asyncio.to_thread(insist, node.etcdctl, "put", "started", "yes")
     async with grpc.aio.insecure_channel(nodes[1].address, NO_PROXY) as link:

@@ -25,9 +25,10 @@ std::vector<int> order_of_turns(int count, int cancelled) {
   return order;
 }
 
-TEST(Turns, AreGrantedInOrderUntilAWaiterGivesUp) {
+TEST(Turns, AreGrantedInOrderUntilTheOldestWaiterGivesUp) {
   EXPECT_EQ(order_of_turns(4, -1), (std::vector{0, 1, 2, 3}));
-  EXPECT_EQ(order_of_turns(6, 2), (std::vector{0, 1, 5, 4, 3}));
+  EXPECT_EQ(order_of_turns(6, 2), (std::vector{0, 1, 3, 4, 5}));
+  EXPECT_EQ(order_of_turns(6, 0), (std::vector{5, 4, 3, 2, 1}));
 }
 
 TEST(Turns, TheOldestWaiterIsNotStarvedAndTheOrderReturns) {

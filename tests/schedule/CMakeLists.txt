@@ -7,6 +7,7 @@ set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   .*_bench # test_bench_load
   check_pages_in_a_browser # test_reports, diagram_in_a_browser
   etcd_long_commands # etcd_etcdctl
+  front_patience_LongLink # front_patience_SlowDisk
   harness_servers # harness_scripts, harness_verdicts_Some
   harness_worlds_Bugs # harness_verdicts_Some, and the other cases of harness_worlds
   operating_full_volume partition_small_volumes # operating_full_store, suite_full-disks

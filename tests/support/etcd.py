@@ -37,8 +37,8 @@ class Etcd(Cluster):
     """With `tls`, all connections are encrypted, peers verify each other, and clients must trust
     the file `authority`."""
 
-    def __init__(self, *flags, kind="mvcc as etcd", members=NODES, tls=False, base=None):
-        super().__init__(kind, *flags, members=members, node_type=Member, base=base)
+    def __init__(self, *flags, kind="mvcc as etcd", members=NODES, tls=False, **place):
+        super().__init__(kind, *flags, members=members, node_type=Member, **place)
         self.scheme = "https" if tls else "http"
         self.authority = self.pair = None
         self.has_accounts = False
@@ -88,6 +88,9 @@ class Etcd(Cluster):
     def found(self):
         """Starts all members, and makes the first one lead."""
         self.start()
+        return self.lead_first()
+
+    def lead_first(self):
         first = json.loads(self.etcdctl("endpoint", "status", "-w", "json"))[0]["Status"]
         if first.get("leader") != first["header"]["member_id"]:
             self.etcdctl("move-leader", f"{first['header']['member_id']:x}")

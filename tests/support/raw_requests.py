@@ -24,8 +24,12 @@ def part(kind, flags, call, payload):
 
 
 def field(number, value):
-    """Of Protobuf, with fewer than 128 bytes."""
-    return bytes([number << 3 | 2, len(value)]) + value
+    """Of Protobuf."""
+    head, size = [number << 3 | 2], len(value)
+    while size >= 0x80:
+        head.append(size & 0x7f | 0x80)
+        size >>= 7
+    return bytes([*head, size]) + value
 
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + part(4, 0, 0, b"")

@@ -21,8 +21,9 @@ using replica::try_until;
 using replica::wait_for;
 
 constexpr char kMethod[] = "/plumbline.Member/Execute";
-// In one message, unless a single command has more. A message may have 2 MiB.
-constexpr std::size_t kForwardedBytesMax = 256u << 10;
+// In one message, unless a single command has more. Beyond 64 KiB, HTTP/2's flow control would cost
+// a further round trip.
+constexpr std::size_t kForwardedBytesMax = 48u << 10;
 constexpr Duration kLongReadMax = seconds(3600);
 constexpr Duration kTestRouteEvery = milliseconds(500);
 constexpr Duration kRouteTestTime = seconds(2);

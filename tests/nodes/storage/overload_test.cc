@@ -83,13 +83,13 @@ TEST(Overload, WritesBeyondTheWindowWaitAndAreDroppedWithTheirClient) {
         if (pass) begun.push_back(std::move(pass));
       });
     }
-    expect_eq(begun.size(), 16U);
+    expect_eq(begun.size(), 4U);
     world.tasks.sleep_until(yield, world.clock.now() + milliseconds(1500));
-    expect_eq(begun.size(), 32U);  // because the first ones are stuck
+    expect_eq(begun.size(), 5U);  // because the first ones are stuck
     cancellation.cancel();
     begun.clear();
     world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
-    expect_eq(dropped, 68);
+    expect_eq(dropped, 95);
   }));
 }
 
@@ -104,43 +104,88 @@ TEST(Overload, RefusalsOfTheLogDoNotDrainTheQueue) {
       });
     }
     world.tasks.sleep_until(yield, world.clock.now() + milliseconds(150));
-    expect_eq(refused, 32);
-    world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
+    expect_eq(refused, 5);  // the window has shrunk to one of them
+    world.tasks.sleep_until(yield, world.clock.now() + seconds(10));
     expect_eq(refused, 100);
   }));
 }
 
-TEST(Overload, WritesAreShedOnlyForAWhileAfterAClientHasGivenUp) {
+// Clients of a window, whose writes of 32 KiB end only with commit().
+struct WindowClients {
+  WindowClients(Yield& own, World& node) : yield(own), world(node), window(node) {}
+
+  void offer(int count, const Cancellation& cancellation) {
+    for (int i = 0; i < count; ++i) {
+      window.enter(cancellation, 32 << 10, [this, cancellation](WriteWindow::Pass pass) {
+        refused += pass || cancellation.is_cancelled() ? 0 : 1;
+        if (pass) begun.push_back(std::move(pass));
+      });
+    }
+    settle();
+  }
+  // Returns the number of writes that have ended.
+  std::size_t commit() {
+    world.tasks.sleep_until(yield, world.clock.now() + milliseconds(300));
+    const std::size_t count = std::exchange(begun, {}).size();
+    settle();
+    return count;
+  }
+  void settle() { world.tasks.sleep_until(yield, world.clock.now() + milliseconds(1)); }
+
+  Yield& yield;
+  World& world;
+  WriteWindow window;
+  std::vector<WriteWindow::Pass> begun;
+  int refused = 0;
+};
+
+TEST(Overload, SlowWritesWidenTheWindowAndImpatientClientsHaveNoOtherRefused) {
   EXPECT_TRUE(OneEngine().run([](Yield& yield, World& world) {
-    WriteWindow window(world);
-    std::vector<WriteWindow::Pass> begun;
-    int refused = 0;
-    // Each 100 ms, more writes arrive than a stuck window admits.
-    const auto offer = [&](int steps, const Cancellation& cancellation) {
-      refused = 0;
-      for (int step = 0; step < steps; ++step) {
-        for (int i = 0; i < 20; ++i) {
-          window.enter(cancellation, 1 << 20, [&](WriteWindow::Pass pass) {
-            refused += pass ? 0 : 1;
-            if (pass) begun.push_back(std::move(pass));
-          });
-        }
-        world.tasks.sleep_until(yield, world.clock.now() + milliseconds(100));
-      }
-      return refused;
-    };
-    const Cancellation impatient = Cancellation::make();
-    const Cancellation patient = Cancellation::make();
-    expect_eq(offer(5, impatient), 0);
-    impatient.cancel();
-    expect_eq(offer(1, patient), 84);
-    // Only those of the last 300 ms still wait, and the window has grown by 16 once.
-    expect_eq(offer(8, patient), 9 * 20 - 3 * 20 - 16);
-    offer(100, patient);
-    expect_eq(offer(20, patient), 0);
-    patient.cancel();
-    begun.clear();
-    world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
+    WindowClients clients(yield, world);
+    clients.offer(3000, Cancellation::make());
+    expect_eq(clients.begun.size(), 128U);
+    for (int round = 0; round < 50; ++round) {
+      const Cancellation impatient = Cancellation::make();
+      clients.offer(200, impatient);
+      impatient.cancel();
+      clients.offer(static_cast<int>(clients.commit()), Cancellation::make());
+    }
+    expect_eq(clients.begun.size(), 224U);
+    while (clients.commit() != 0) continue;
+    expect_eq(clients.refused, 0);
+  }));
+}
+
+TEST(Overload, TheQueueIsBoundedFromWhenItsOldestClientsLeaveUntilItIsCalm) {
+  for (const int leaving : {63, 64}) {
+    EXPECT_TRUE(OneEngine().run([leaving](Yield& yield, World& world) {
+      WindowClients clients(yield, world);
+      const Cancellation oldest = Cancellation::make();
+      clients.offer(128, Cancellation::make());
+      clients.offer(leaving, oldest);
+      clients.offer(500, Cancellation::make());
+      oldest.cancel();
+      for (int i = 0; i < 2; ++i) clients.offer(1, Cancellation::make());
+      expect_eq(std::exchange(clients.refused, 0), leaving == 64 ? 502 - 256 : 0);
+      while (clients.commit() != 0) continue;
+      world.tasks.sleep_until(yield, world.clock.now() + seconds(5));
+      clients.offer(2000, Cancellation::make());
+      while (clients.commit() != 0) continue;
+      expect_eq(clients.refused, 0);
+    }));
+  }
+}
+
+TEST(Overload, WritesThatEndAfterTheirClientHasLeftNarrowTheWindow) {
+  EXPECT_TRUE(OneEngine().run([](Yield& yield, World& world) {
+    WindowClients clients(yield, world);
+    const Cancellation leaving = Cancellation::make();
+    clients.offer(128, leaving);
+    leaving.cancel();
+    clients.commit();
+    clients.offer(128, Cancellation::make());
+    expect_eq(clients.begun.size(), 16U);
+    while (clients.commit() != 0) continue;
   }));
 }
 

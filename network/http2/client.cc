@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "network/http2/canceller.h"
 #include "network/http2/connection.h"
 #include "nodes/base/ledger_marks.h"
 #include "nodes/base/marks.h"
@@ -9,35 +10,6 @@
 
 namespace plumbline::http2 {
 namespace {
-
-constexpr Duration kAskIfWantedEvery = milliseconds(20);
-
-// Cancels a call as soon as it is no longer wanted, for as long as this lives.
-class Canceller {
- public:
-  Canceller(World& world, ClientCall& call, const CallOptions& options)
-      : world_(world), call_(call), options_(options) {
-    if (options.is_wanted) ask_later();
-  }
-  ~Canceller() {
-    if (timer_) world_.tasks.cancel_timer(timer_);
-  }
-  Canceller(const Canceller&) = delete;
-  Canceller& operator=(const Canceller&) = delete;
-
- private:
-  void ask_later() {
-    timer_ = world_.tasks.call_at(world_.clock.now() + kAskIfWantedEvery, [this] {
-      timer_ = {};
-      options_.is_wanted() ? ask_later() : call_.cancel();
-    });
-  }
-
-  World& world_;
-  ClientCall& call_;
-  const CallOptions& options_;
-  TimerId timer_;
-};
 
 void mark_end(const void* call, const GrpcStatus& status) {
   using enum GrpcCode;

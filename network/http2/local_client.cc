@@ -1,9 +1,12 @@
 #include "network/http2/local_client.h"
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 
+#include "network/http2/canceller.h"
 #include "network/http2/connection.h"
+#include "network/http2/parts.h"
 #include "nodes/base/base64.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/world/certified_stream.h"
@@ -77,6 +80,14 @@ CallOptions with_certified_name(CallOptions options, const std::string& name) {
   return options;
 }
 
+// The result shares the ownership of its client.
+std::shared_ptr<ClientCall> begin_with(Yield& yield, const std::shared_ptr<Client>& client,
+                                       const std::string& method, const CallOptions& options) {
+  using Open = std::pair<std::shared_ptr<Client>, ClientCall>;
+  const auto open = std::make_shared<Open>(client, client->begin(yield, method, options));
+  return {open, &open->second};
+}
+
 }  // namespace
 
 std::string certified_name_of(const ServerCall& call) {
@@ -100,11 +111,30 @@ Reply LocalClient::call(Yield& yield, const std::string& method, Bytes request,
 std::shared_ptr<ClientCall> LocalClient::begin(Yield& yield, const std::string& method,
                                                const CallOptions& options,
                                                const std::string& certified) {
-  const std::shared_ptr<Client> client = take_from(for_streams_, kStreamsPerConnection);
-  using Open = std::pair<std::shared_ptr<Client>, ClientCall>;
-  const auto open = std::make_shared<Open>(
-      client, client->begin(yield, method, with_certified_name(options, certified)));
-  return {open, &open->second};
+  return begin_with(yield, take_from(for_streams_, kStreamsPerConnection), method,
+                    with_certified_name(options, certified));
+}
+
+LocalClient::Beginning LocalClient::call_for_parts(Yield& yield, const std::string& method,
+                                                   Bytes request, const CallOptions& options,
+                                                   const std::string& certified) {
+  const std::shared_ptr<Client> client = take_from(for_replies_, kRepliesPerConnection);
+  std::shared_ptr<ClientCall> call =
+      begin_with(yield, client, method, accepting_parts(with_certified_name(options, certified)));
+  const Canceller canceller(world_, *call, options);
+  call->write(yield, std::move(request));
+  call->finish_writing();
+  std::optional<Bytes> message = call->read(yield);
+  if (message && length_announced_by(*message)) {
+    std::erase(for_replies_, client);  // later replies must not wait for the reader of the parts
+    return {{.message = std::move(*message)}, std::move(call)};
+  }
+  GrpcStatus status = call->wait_for_status(yield);
+  if (status.ok() && !message) status = {GrpcCode::kInternal, "the response has no message"};
+  return {{.status = std::move(status),
+           .unprocessed = call->unprocessed(),
+           .message = std::move(message).value_or(""),
+           .room = call->room_of_message()}};
 }
 
 std::shared_ptr<Client> LocalClient::take_from(Pool& pool, std::size_t calls_max) {

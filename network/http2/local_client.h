@@ -23,6 +23,15 @@ class LocalClient : private Streams {
   std::shared_ptr<ClientCall> begin(Yield& yield, const std::string& method,
                                     const CallOptions& options, const std::string& certified = {});
 
+  // As call(), but a long response may come in parts (parts.h). The reply then has only their
+  // announcement, and the caller reads them from `rest`.
+  struct Beginning {
+    Reply reply;
+    std::shared_ptr<ClientCall> rest = {};
+  };
+  Beginning call_for_parts(Yield& yield, const std::string& method, Bytes request,
+                           const CallOptions& options, const std::string& certified = {});
+
  private:
   // Each open call shares the ownership of its client.
   using Pool = std::vector<std::shared_ptr<Client>>;

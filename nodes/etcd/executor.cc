@@ -1,8 +1,8 @@
 #include "nodes/etcd/executor.h"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
+#include <vector>
 
 #include "nodes/base/marks.h"
 #include "nodes/etcd/auth/guard.h"
@@ -29,7 +29,8 @@ forward::Options forwarding_of(replica::Group& group, const WriteResponses& resp
               [&group](const http2::Metadata& sent) {
                 return are_member_credentials(machine_of(group).accounts(), sent);
               },
-          .complete = std::bind_front(&WriteResponses::fill_for_first_protocol, responses)};
+          .complete = [responses](Yield& yield, std::vector<replica::Reply>& replies,
+                                  Instant) { responses.fill_for_first_protocol(yield, replies); }};
 }
 
 }  // namespace
@@ -99,16 +100,15 @@ Executor::Answer Executor::finish(Yield& yield, const Request& request, Instant 
   }
   if (reply.how != replica::Ended::kDone) return {.status = failure_of(reply)};
   http2::GrpcStatus status = status_of(reply.answer);
-  if (!status.ok()) return {.status = std::move(status)};
-  WriteResponses::Filled filled;
+  Answer answer{.status = std::move(status), .revision = reply.answer.revision};
+  if (!answer.status.ok()) return answer;
   if (!reviewed.read_only && is_outline(reply.answer)) {
     marks::may_stall(yield, "etcd.outline_applied");
-    filled = responses_.fill(yield, reply, pending.pin.get(), deadline);
+    answer.index = reply.index;
+    answer.pin = std::move(pending.pin);
   }
-  if (!filled.status.ok()) return {.status = std::move(filled.status)};
-  return {.revision = reply.answer.revision,
-          .response = std::move(*reply.answer.value),
-          .room = std::move(filled.room)};
+  answer.response = std::move(*reply.answer.value);
+  return answer;
 }
 
 }  // namespace plumbline::etcd

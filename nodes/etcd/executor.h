@@ -21,6 +21,9 @@ class Executor : public forward::Executor {
     Revision revision;
     Bytes response;  // without its header
     Room room = {};  // of a long response
+    // If the response is only the outline (outline.h) of a write: its entry, and maybe a pin.
+    LogIndex index = {};
+    std::shared_ptr<const HistoryPin> pin = {};
   };
   // Executes the request of a client, or refuses it as etcd does.
   Answer answer(Yield& yield, const Request& request, Instant deadline);

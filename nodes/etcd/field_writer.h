@@ -22,7 +22,12 @@ inline void write_key_value(FieldWriter& out, BytesView key, const mvcc::KeyScan
   out.number(Fields::kCreateRevisionFieldNumber, version.create_revision.value);
   out.number(Fields::kModRevisionFieldNumber, position.revision.value);
   out.number(Fields::kVersionFieldNumber, static_cast<std::uint64_t>(version.version));
-  if (!keys_only) out.bytes(Fields::kValueFieldNumber, scan.version().value);
+  if (const std::size_t size = keys_only ? 0 : scan.value_bytes(); size != 0) {
+    out.length(Fields::kValueFieldNumber, size);
+    out.size += size;
+    // With an index, only this reads a record.
+    if (out.into != nullptr) out.into->append(scan.version().value);
+  }
   out.number(Fields::kLeaseFieldNumber, static_cast<std::uint64_t>(version.lease.value));
 }
 

@@ -8,7 +8,6 @@ namespace plumbline::etcd {
 // of the engine, and what the allocator has not returned yet.
 void limit_memory(std::uint64_t mib, Options& store, replica::ReplicaOptions& replica) {
   const std::uint64_t bytes = mib << 20;
-  store.maintenance.response_bytes = bytes / 4;
   store.requests.response_bytes = bytes / 4;
   store.watches.shared_bytes = std::min<std::uint64_t>(store.watches.shared_bytes, bytes / 64);
   if (store.engine) {

@@ -24,21 +24,6 @@ std::uint64_t growth_of_response(const mvcc::RangeRequest& range, const mvcc::Ke
 
 }  // namespace
 
-std::uint64_t response_limit(const MemoryBudget& budget, std::uint64_t chosen) {
-  // The default budget is a quarter of the memory, so a response and one copy of it still fit.
-  const std::uint64_t bytes = chosen != 0 ? chosen : budget.limit() / 2 * 3;
-  return bytes != 0 ? std::min(bytes, kResponseBytesMax) : kResponseBytesMax;
-}
-
-std::uint64_t next_response_limit(const MemoryBudget& budget, std::uint64_t bytes,
-                                  std::uint64_t bytes_max) {
-  constexpr std::uint64_t kGrowth = 16;
-  // More than the share for answers is granted only when all others have left.
-  const std::uint64_t share = budget.share(MemoryUse::kAnswer);
-  const std::uint64_t step = bytes < share / 2 ? share / 2 : bytes < share ? share : bytes_max;
-  return std::min({kGrowth * bytes, step, bytes_max});
-}
-
 Bytes with_read_limit(BytesView message, std::uint64_t bytes_max, bool ends_early) {
   forward::ReadLimit limit;
   limit.set_bytes_max(bytes_max);

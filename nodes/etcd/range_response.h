@@ -12,13 +12,6 @@ namespace plumbline::etcd {
 // Protobuf has no longer messages.
 inline constexpr std::uint64_t kResponseBytesMax = (std::uint64_t{1} << 31) - 1024;
 
-// The memory that one response may take: `chosen`. If that is zero, it follows the budget.
-std::uint64_t response_limit(const MemoryBudget& budget, std::uint64_t chosen);
-// The size of a response is not known before it is read. This is the limit of the next attempt,
-// after one with `bytes` has failed.
-std::uint64_t next_response_limit(const MemoryBudget& budget, std::uint64_t bytes,
-                                  std::uint64_t bytes_max);
-
 // A RangeRequest or TxnRequest with a limit as mvcc::Reading describes it.
 Bytes with_read_limit(BytesView message, std::uint64_t bytes_max, bool ends_early);
 // The limit of such a message, or kResponseBytesMax if it has none.

@@ -201,7 +201,14 @@ std::optional<machine::Answer> execute(mvcc::Store& store, const Request& reques
   return written;
 }
 
-std::uint64_t measure(const mvcc::Store& store, const Request& request, std::uint64_t bytes_max) {
+mvcc::Answer<Bytes> outline_read(mvcc::Store& store, const Request& request) {
+  bool is_whole = true;
+  auto read = store.write(parse(request).operation, /*bytes_max=*/0, is_whole);
+  if (const auto* const refusal = std::get_if<mvcc::Refusal>(&read)) return *refusal;
+  return encode_outline(request, store.revision(), *answer(store, std::move(read)).value);
+}
+
+mvcc::Cost measure(const mvcc::Store& store, const Request& request, std::uint64_t bytes_max) {
   return store.measure(parse(request).operation, bytes_max);
 }
 

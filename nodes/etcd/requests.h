@@ -73,8 +73,10 @@ std::optional<machine::Answer> execute(mvcc::Store& store, const Request& reques
 // The same, but a write whose keys need more than `bytes_max` gets an outline (outline.h).
 std::optional<machine::Answer> execute(mvcc::Store& store, const Request& request,
                                        std::uint64_t bytes_max);
+// The outline of the response to a request that only reads. REQUIRES: review() has no refusal.
+mvcc::Answer<Bytes> outline_read(mvcc::Store& store, const Request& request);
 // As mvcc::Store::measure(). REQUIRES: review() has no refusal.
-std::uint64_t measure(const mvcc::Store& store, const Request& request, std::uint64_t bytes_max);
+mvcc::Cost measure(const mvcc::Store& store, const Request& request, std::uint64_t bytes_max);
 http2::GrpcStatus status_of(const machine::Answer& answer);
 // The key of a put.
 std::optional<Bytes> key_put_by(const Request& request);

@@ -1,13 +1,10 @@
 #include "nodes/etcd/responder.h"
 
 #include <algorithm>
-#include <optional>
-#include <string>
 #include <utility>
 
 #include "network/etcd/admin.pb.h"
 #include "nodes/base/marks.h"
-#include "nodes/base/why.h"
 #include "nodes/etcd/convert.h"
 #include "nodes/etcd/field_writer.h"
 #include "nodes/etcd/range_response.h"
@@ -40,19 +37,25 @@ Room take_ample_room(MemoryBudget& budget) {
   return is_ample ? budget.try_take(MemoryUse::kAnswer, bytes) : nullptr;
 }
 
+bool exceeds_limit(const Executor::Answer& answer) {
+  return !answer.status.ok() && answer.status == grpc_status(mvcc::Refusal::kResponseTooLarge);
+}
+
 }  // namespace
 
-Responder::Responder(World& world, const replica::Group& group, std::uint64_t bytes)
-    : world_(world), group_(group), bytes_(bytes) {}
+Responder::Responder(World& world, replica::Group& group, std::uint64_t bytes)
+    : world_(world), group_(group), long_(world, group, bytes) {}
 
 http2::GrpcStatus Responder::respond(Yield& yield, http2::ServerCall& call, const Request& request,
                                      const Ask& ask) {
   const bool is_limited = request.method == Method::kRange ||
                           (request.method == Method::kTxn && review(request).read_only);
-  Executor::Answer answer = is_limited ? read_whole(yield, call, request.message, ask)
+  Executor::Answer answer = is_limited ? read_short(yield, request.message, ask)
                             : request.method == Method::kLeaseLeases
                                 ? ask_in_room(yield, world_, request.message, ask)
                                 : ask(request.message);
+  if (is_limited ? exceeds_limit(answer) : static_cast<bool>(answer.index))
+    return long_.send(yield, call, request, std::move(answer), /*is_stream=*/false);
   if (!answer.status.ok()) return answer.status;
   // The order of fields does not matter, and this one needs no copy of the others.
   answer.response += header_at(group_, answer.revision);
@@ -60,50 +63,32 @@ http2::GrpcStatus Responder::respond(Yield& yield, http2::ServerCall& call, cons
   return {};
 }
 
-Executor::Answer Responder::read_whole(Yield& yield, http2::Call& call, BytesView message,
-                                       const Ask& ask) {
-  MemoryBudget& budget = *memory_of(world_);
-  const std::uint64_t most = response_limit(budget, bytes_ / 2);
-  if (most == kResponseBytesMax && budget.limit() == 0)
-    return ask_in_room(yield, world_, message, ask);
-  Room room = take_ample_room(budget);
-  for (auto bytes = std::min<std::uint64_t>(room ? room->bytes() : kShortResponseBytes, most);;) {
-    const Bytes limited = with_read_limit(message, bytes, /*ends_early=*/false);
-    Executor::Answer answer = room ? ask(limited) : ask_in_room(yield, world_, limited, ask);
-    if (room) answer.room = std::exchange(room, nullptr);
-    if (answer.status.ok() || answer.status != grpc_status(mvcc::Refusal::kResponseTooLarge)) {
-      return answer;
-    }
-    if (bytes == most) {
-      answer.status.message += ": it needs more than the " + std::to_string(most >> 10) +
-                               " KiB that --memory-mib-max allows for one; read the keys in pages"
-                               " with a limit, or with RangeStream";
-      return answer;
-    }
-    bytes = next_response_limit(budget, bytes, most);
-    answer.room.reset();
-    room = call.wait_for_room(yield, bytes);
-    if (!room) {
-      const http2::GrpcStatus busy = failure_of({.how = replica::Ended::kOverloaded});
-      return {.status = {busy.code, because(why::kMemoryFull, busy.message)}};
-    }
-  }
+Executor::Answer Responder::read_short(Yield& yield, BytesView message, const Ask& ask) {
+  Room room = take_ample_room(*memory_of(world_));
+  const std::uint64_t bytes =
+      std::min<std::uint64_t>(room ? room->bytes() : kShortResponseBytes, long_.whole_bytes_max());
+  const Bytes limited = with_read_limit(message, marks::limit("etcd.short_read_limit", bytes, 1),
+                                        /*ends_early=*/false);
+  if (!room) return ask_in_room(yield, world_, limited, ask);
+  Executor::Answer answer = ask(limited);
+  if (answer.status.ok()) answer.room = std::move(room);
+  return answer;
 }
 
 // A page has at least one key, so it may exceed its limit.
 Executor::Answer Responder::read_page(Yield& yield, http2::Call& call, BytesView message,
                                       const Ask& ask) {
-  const std::uint64_t bytes =
-      std::min(marks::unusual("etcd.short_range_page") ? 1 : kStreamPageBytes,
-               bytes_ == 0 ? UINT64_MAX : bytes_ / 2);
+  const std::uint64_t bytes = std::min(
+      marks::unusual("etcd.short_range_page") ? 1 : kStreamPageBytes, long_.whole_bytes_max());
   marks::may_stall(yield, "etcd.range_page");
   call.wait_until_writable(yield);
   return ask_in_room(yield, world_, with_read_limit(message, bytes, /*ends_early=*/true), ask);
 }
 
 // Merged, the parts are the response of KV.Range. Only the last has the header, `more` and `count`.
-http2::GrpcStatus Responder::stream(Yield& yield, http2::ServerCall& call, BytesView message,
+http2::GrpcStatus Responder::stream(Yield& yield, http2::ServerCall& call, const Request& request,
                                     const Ask& ask) {
+  const BytesView message = request.message;
   etcdserverpb::RangeRequest rest;
   if (!rest.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
     return http2::malformed_request();
@@ -113,7 +98,9 @@ http2::GrpcStatus Responder::stream(Yield& yield, http2::ServerCall& call, Bytes
   std::int64_t count = 0;
   for (bool is_last = false; !is_last;) {
     Executor::Answer answer = has_pages ? read_page(yield, call, rest.SerializeAsString(), ask)
-                                        : read_whole(yield, call, message, ask);
+                                        : read_short(yield, message, ask);
+    if (exceeds_limit(answer))
+      return long_.send(yield, call, request, std::move(answer), /*is_stream=*/true);
     if (!answer.status.ok()) return answer.status;
     etcdserverpb::RangeStreamResponse part;
     etcdserverpb::RangeResponse& page = *part.mutable_range_response();

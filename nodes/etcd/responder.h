@@ -5,6 +5,7 @@
 
 #include "network/http2/server.h"
 #include "nodes/etcd/executor.h"
+#include "nodes/etcd/long_responses.h"
 #include "nodes/replica/group.h"
 #include "nodes/world/world.h"
 
@@ -18,22 +19,22 @@ class Responder {
   using Ask = std::function<Executor::Answer(BytesView message)>;
 
   // `bytes`: see MaintenanceOptions::response_bytes.
-  Responder(World& world, const replica::Group& group, std::uint64_t bytes);
+  Responder(World& world, replica::Group& group, std::uint64_t bytes);
 
   http2::GrpcStatus respond(Yield& yield, http2::ServerCall& call, const Request& request,
                             const Ask& ask);
   // KV.RangeStream: the response to a RangeRequest in parts, all of one revision.
-  http2::GrpcStatus stream(Yield& yield, http2::ServerCall& call, BytesView message,
+  http2::GrpcStatus stream(Yield& yield, http2::ServerCall& call, const Request& request,
                            const Ask& ask);
 
  private:
-  // Asks with a small limit first, and with larger ones as needed.
-  Executor::Answer read_whole(Yield& yield, http2::Call& call, BytesView message, const Ask& ask);
+  // The answer is kResponseTooLarge if it needs more memory than is at hand.
+  Executor::Answer read_short(Yield& yield, BytesView message, const Ask& ask);
   Executor::Answer read_page(Yield& yield, http2::Call& call, BytesView message, const Ask& ask);
 
   World& world_;
   const replica::Group& group_;
-  const std::uint64_t bytes_;
+  LongResponses long_;
 };
 
 }  // namespace plumbline::etcd

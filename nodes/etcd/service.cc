@@ -130,8 +130,9 @@ GrpcStatus Service::answer(Yield& yield, http2::ServerCall& call, Method method)
 GrpcStatus Service::respond(Yield& yield, http2::ServerCall& call, const Request& request,
                             std::optional<Executor::Pending> pending) {
   const Method method = request.method;
+  const Request sent{method, request.message, origin_in(call.metadata())};
   const auto ask = [&](BytesView message) {
-    const Request asked{method, message, origin_in(call.metadata())};
+    const Request asked{method, message, sent.origin};
     Executor::Answer answer =
         pending ? executor_.finish(yield, asked, call.deadline(), *std::exchange(pending, {}))
                 : executor_.answer(yield, asked, call.deadline());
@@ -140,9 +141,8 @@ GrpcStatus Service::respond(Yield& yield, http2::ServerCall& call, const Request
     if (method == Method::kLeaseLeases && answer.status.ok()) leases_.sort_by_end(answer.response);
     return answer;
   };
-  return call.method() == kRangeStream
-             ? responder_.stream(yield, call, request.message, std::cref(ask))
-             : responder_.respond(yield, call, request, std::cref(ask));
+  return call.method() == kRangeStream ? responder_.stream(yield, call, sent, std::cref(ask))
+                                       : responder_.respond(yield, call, sent, std::cref(ask));
 }
 
 }  // namespace plumbline::etcd

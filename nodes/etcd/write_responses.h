@@ -6,7 +6,6 @@
 #include "nodes/etcd/members/member_options.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/replica/group.h"
-#include "nodes/world/room.h"
 
 namespace plumbline::etcd {
 
@@ -19,24 +18,15 @@ class WriteResponses {
 
   // Whether a write needs check().
   bool may_be_too_large(const Review& reviewed) const;
-  // Refuses a write that would need too much memory in this member's present state.
+  // Refuses a write whose response would fit no message, or whose kept values would need too much
+  // memory, in this member's present state.
   http2::GrpcStatus check(Yield& yield, const Request& request) const;
 
-  struct Filled {
-    http2::GrpcStatus status;
-    Room room;  // for the response
-  };
-  // Replaces the outline in the reply by the response, when the budget has room for that. `pin` is
-  // from before the command was proposed, or nullptr. REQUIRES: this member has applied it.
-  Filled fill(Yield& yield, replica::Reply& reply, const HistoryPin* pin, Instant deadline) const;
   // For the replies to a member that may not know outlines. Together they have the limit of one.
-  void fill_for_first_protocol(Yield& yield, std::vector<replica::Reply>& replies,
-                               Instant deadline) const;
+  void fill_for_first_protocol(Yield& yield, std::vector<replica::Reply>& replies) const;
 
  private:
   std::uint64_t bytes_max() const;
-  Result<mvcc::Answer<Bytes>> read(Yield& yield, const replica::Reply& reply, const HistoryPin* pin,
-                                   std::uint64_t bytes) const;
 
   World& world_;
   replica::Group& group_;

@@ -117,10 +117,7 @@ def read_at_once(client, keys):
     """Sixteen responses of 32 MiB would take all the memory."""
     request = rpc.RangeRequest(**ALL, limit=32 << 10)
     for call in [client.kv.Range.future(request) for _ in range(16)]:
-        if call.code() != grpc.StatusCode.RESOURCE_EXHAUSTED:
-            assert len(call.result().kvs) == min(keys, request.limit)
-    whole = client.kv.Range.future(rpc.RangeRequest(**ALL))
-    assert keys * VALUE_BYTES < LIMIT_MIB << 17 or "too large" in whole.details()
+        assert len(call.result().kvs) == min(keys, request.limit)
 
 
 def run_data(place, first, second, mib):

@@ -8,6 +8,7 @@
 #include "nodes/base/base64.h"
 #include "nodes/etcd/dkv/dkv_json.h"
 #include "nodes/etcd/gateway/from_json.h"
+#include "nodes/etcd/gateway/json_stream.h"
 #include "nodes/etcd/gateway/to_json.h"
 
 namespace {
@@ -15,6 +16,10 @@ namespace {
 void convert_as_gateway(const char* message, plumbline::BytesView body) {
   using namespace plumbline;
   const gateway::Type& type = gateway::type_named(message);
+  gateway::JsonStream stream(type, body.size());
+  Bytes streamed;
+  const std::size_t half = body.size() / 2;
+  if (stream.append(streamed, body.substr(0, half))) stream.append(streamed, body.substr(half));
   const auto requests = gateway::messages_from_json(type, body);
   if (!requests) return;
   for (const Bytes& request : *requests) {

@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "network/http1/departure.h"
+#include "network/http2/parts.h"
 #include "nodes/base/marks.h"
 #include "nodes/etcd/gateway/from_json.h"
 #include "nodes/etcd/gateway/heartbeat.h"
+#include "nodes/etcd/gateway/json_stream.h"
 #include "nodes/etcd/gateway/routes.h"
 #include "nodes/etcd/gateway/to_json.h"
 #include "nodes/service/access/origin.h"
@@ -123,6 +125,33 @@ http1::Response respond_in_pieces(World& world, const Route& route, http2::Reply
   return {.content_type = kJson, .chunks = std::move(send)};
 }
 
+// Converts the message whose parts follow in the call. False: its JSON is incomplete.
+bool write_parts(Yield& yield, World& world, const Route& route, http2::ClientCall& call,
+                 std::size_t length, http1::WriteBody& write) {
+  for (JsonStream stream(*route.response, length); !stream.is_done();) {
+    const std::optional<Bytes> part = call.read(yield);
+    if (!part) return false;
+    for (std::size_t at = 0; at < part->size(); at += kShortBytes) {
+      Bytes json;
+      bool is_message = false;
+      convert(yield, world, part->size(),
+              [&] { is_message = stream.append(json, BytesView(*part).substr(at, kShortBytes)); });
+      if (!is_message || (!json.empty() && !write(json))) return false;
+    }
+  }
+  return true;
+}
+
+http1::Response respond_to_parts(World& world, const Route& route,
+                                 const http2::LocalClient::Beginning& begun) {
+  auto send = [&world, &route, begun](Yield& yield, http1::WriteBody write) {
+    const std::size_t length = *http2::length_announced_by(begun.reply.message);
+    return write_parts(yield, world, route, *begun.rest, length, write) &&
+           begun.rest->wait_for_status(yield).ok();
+  };
+  return {.content_type = kJson, .chunks = std::move(send)};
+}
+
 http1::Response respond(Yield& yield, World& world, const Route& route, http2::Reply reply) {
   if (!reply.status.ok()) return failure(reply.status);
   if (reply.message.size() > kWholeBytesMax || marks::unusual("gateway.in_pieces"))
@@ -158,6 +187,13 @@ bool write_lines(Yield& yield, World& world, const Route& route, OpenCall& open,
   if (!open.next) open.next = read();
   for (; open.next; open.next = read()) {
     Bytes line = R"({"result":)";
+    if (const auto length = http2::length_announced_by(*open.next)) {
+      if (write(line) && write_parts(yield, world, route, *open.call, *length, write) &&
+          write("}\n")) {
+        continue;
+      }
+      return false;
+    }
     if (!append_response(yield, world, line, route, *open.next)) {
       return write(failure_line(unreadable()));
     }
@@ -203,10 +239,12 @@ http1::Response answer(Yield& yield, World& world, http2::LocalClient& grpc,
   http2::CallOptions options = options_of(request, world.clock.now());
   if (route.shape == Route::Shape::kUnary) {
     options.is_wanted = [&yield] { return !yield.cancellation().is_cancelled(); };
-    return respond(yield, world, route,
-                   grpc.call(yield, route.method, std::move(messages->front()), options,
-                             request.certified_name));
+    http2::LocalClient::Beginning begun = grpc.call_for_parts(
+        yield, route.method, std::move(messages->front()), options, request.certified_name);
+    return begun.rest ? respond_to_parts(world, route, begun)
+                      : respond(yield, world, route, std::move(begun.reply));
   }
+  options = http2::accepting_parts(std::move(options));
   const auto open = std::make_shared<OpenCall>(
       world, request, grpc.begin(yield, route.method, options, request.certified_name));
   for (Bytes& message : *messages) open->call->write(yield, std::move(message));

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/assert.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/quote_json.h"
 #include "nodes/etcd/gateway/wire.h"
@@ -96,13 +97,17 @@ void JsonWriter::append_element(Bytes& json, Object& object, const char* separat
 }
 
 void JsonWriter::begin_value(Bytes& json, const Field& field, const Piece& piece) {
+  if (field.kind == Field::Kind::kMessage) return open_.push_back({*field.type, piece.bytes});
+  if (field.kind != Field::Kind::kBytes) return append_scalar(json, field, piece);
+  unencoded_ = piece.bytes;
+  append_base64(json += '"');
+}
+
+void append_scalar(Bytes& json, const Field& field, const Piece& piece) {
   const auto append_quoted = [&](const Bytes& text) { json.append("\"").append(text) += '"'; };
   switch (field.kind) {
-    case Field::Kind::kMessage: open_.push_back({*field.type, piece.bytes}); break;
-    case Field::Kind::kBytes:
-      unencoded_ = piece.bytes;
-      append_base64(json += '"');
-      break;
+    case Field::Kind::kMessage: PLUMB_ASSERT(false, "a message is no scalar"); break;
+    case Field::Kind::kBytes: append_quoted(encode_base64(piece.bytes)); break;
     case Field::Kind::kString: json += quote(piece.bytes); break;
     case Field::Kind::kEnum: json += text_of_enum(*field.type, piece.number); break;
     case Field::Kind::kBool: json += piece.number != 0 ? "true" : "false"; break;

@@ -49,6 +49,9 @@ class JsonWriter {
   BytesView unencoded_;     // the rest of an open string
 };
 
+// Appends one value of the field. REQUIRES: it is no message.
+void append_scalar(Bytes& json, const Field& field, const Piece& piece);
+
 // As a string of JSON. Bytes that are no UTF-8 are replaced.
 Bytes quote(BytesView text);
 

@@ -21,15 +21,22 @@ std::optional<std::uint64_t> take_varint(BytesView& bytes) {
 
 }  // namespace
 
-std::optional<Piece> take_piece(BytesView& message) {
+std::optional<FieldHead> take_head(BytesView& message) {
   const std::optional<std::uint64_t> tag = take_varint(message);
   const std::optional<std::uint64_t> number = take_varint(message);
   if (!tag || !number) return std::nullopt;
   const std::uint64_t encoding = *tag % (1U << kEncodingBits);
-  if (encoding == kVarint) return Piece{.field = *tag >> kEncodingBits, .number = *number};
-  if (encoding != kWithLength || *number > message.size()) return std::nullopt;
-  const Piece piece{.field = *tag >> kEncodingBits, .bytes = message.substr(0, *number)};
-  message.remove_prefix(*number);
+  if (encoding != kVarint && encoding != kWithLength) return std::nullopt;
+  return FieldHead{*tag >> kEncodingBits, encoding == kWithLength, *number};
+}
+
+std::optional<Piece> take_piece(BytesView& message) {
+  const std::optional<FieldHead> head = take_head(message);
+  if (!head) return std::nullopt;
+  if (!head->has_length) return Piece{.field = head->field, .number = head->number};
+  if (head->number > message.size()) return std::nullopt;
+  const Piece piece{.field = head->field, .bytes = message.substr(0, head->number)};
+  message.remove_prefix(head->number);
   return piece;
 }
 

@@ -18,6 +18,15 @@ struct Piece {
   BytesView bytes;
 };
 
+// What precedes the bytes of a field.
+struct FieldHead {
+  std::uint64_t field = 0;
+  bool has_length = false;
+  std::uint64_t number = 0;  // the value, or the length
+};
+
+// Removes it. Nothing when the bytes begin with none.
+std::optional<FieldHead> take_head(BytesView& message);
 // Removes the first field. Nothing when the bytes begin with none.
 std::optional<Piece> take_piece(BytesView& message);
 // Nothing when the bytes are no message.

@@ -19,7 +19,7 @@ struct MaintenanceOptions {
   // The members compare their states after this one has started, and this often while it leads.
   bool compares_at_start = false;
   Duration compare_every = {};
-  // The response to a read may take half of this. Zero: it follows the budget of the node.
+  // The memory for one response, however long it is. Zero: it follows the budget of the node.
   std::uint64_t response_bytes = 0;
   // The version of etcd that it reports, as MAJOR.MINOR.PATCH. Clients choose features by it.
   std::string etcd_version = "3.6.0";

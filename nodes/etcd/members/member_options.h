@@ -15,7 +15,7 @@ namespace plumbline::etcd {
 struct RequestLimits {
   std::size_t txn_operations = mvcc::kTxnOperationsMax;
   std::size_t bytes = 3 << 19;  // of a request that writes: 1.5 MiB, as in etcd
-  // The memory for the response to a write. Zero: it follows the budget of the node.
+  // The memory for the values that a write keeps. Zero: it follows the budget of the node.
   std::size_t response_bytes = 0;
 };
 

@@ -36,7 +36,7 @@ class Estimate {
     bytes_ += kTakenKeyBytes;
     std::visit([this](const auto& request) { this->add(request); }, operation.request);
   }
-  std::uint64_t bytes() const { return bytes_; }
+  Cost cost() const { return {bytes_, kept_}; }
 
  private:
   // A kept value is written again: to a batch, which grows by doubling, and to a write buffer.
@@ -52,8 +52,9 @@ class Estimate {
     if (erase.prev_kv) add(RangeRequest{.keys = erase.keys});
   }
   void add(const PutRequest& put) {
-    const int copies = (put.prev_kv ? 1 : 0) + (put.ignore_value ? kCopiesOfKeptValue : 0);
-    if (copies > 0) bytes_ += copies * size_of({.keys = {put.key, {}}});
+    const RangeRequest present{.keys = {put.key, {}}};
+    if (put.prev_kv) add(present);
+    if (put.ignore_value) kept_ += kCopiesOfKeptValue * size_of(present);
     puts_.push_back(&put);
   }
   void add(const RangeRequest& range) {
@@ -62,10 +63,8 @@ class Estimate {
 
   std::uint64_t size_of(const RangeRequest& range) const {
     const bool sorts = !range.in_order_of_keys();
-    const bool has_values = !range.keys_only || range.target == SortTarget::kValue;
     const auto cost_of = [&](BytesView key, std::size_t value_bytes) {
-      const std::uint64_t bytes = key.size() + (has_values ? value_bytes : 0);
-      return sorts ? memory_for(bytes) : kTakenKeyBytes + bytes;
+      return kTakenKeyBytes + key.size() + (range.keys_only ? 0 : value_bytes);
     };
     std::uint64_t sum = 0;
     std::uint64_t largest = 0;
@@ -77,7 +76,7 @@ class Estimate {
       if (!passes(range, scan)) continue;
       const std::uint64_t cost = cost_of(scan.key(), scan.value_bytes());
       largest = std::max(largest, cost);
-      keys = std::min<std::uint64_t>(keys + 1, 2 * limit_of(range));  // see read_sorted()
+      keys = std::min<std::uint64_t>(keys + 1, limit_of(range));
       sum = std::min(sum + cost, keys * largest);
     }
     for (const PutRequest* const put : puts_) {
@@ -93,6 +92,7 @@ class Estimate {
   std::size_t next_branch_ = 0;
   std::vector<const PutRequest*> puts_;  // later ranges see them
   std::uint64_t bytes_ = 0;
+  std::uint64_t kept_ = 0;
 };
 
 }  // namespace
@@ -117,12 +117,12 @@ bool Store::has_room_for(const KeyScan& scan) {
   return !is_over_limit();
 }
 
-std::uint64_t Store::measure(const Operation& operation, std::uint64_t bytes_max) const {
+Cost Store::measure(const Operation& operation, std::uint64_t bytes_max) const {
   Branches branches;
   choose(operation, branches);
   Estimate estimate(backend_, gap_memory(), std::move(branches), bytes_max);
   estimate.add_operation(operation);
-  return estimate.bytes();
+  return estimate.cost();
 }
 
 }  // namespace plumbline::mvcc

@@ -31,6 +31,12 @@ struct Reading {
   bool ends_early = false;
 };
 
+// Of a write, in bytes.
+struct Cost {
+  std::uint64_t returned = 0;
+  std::uint64_t kept = 0;  // the memory for the values that puts keep with `ignore_value`
+};
+
 // What one Store object has changed.
 struct Tally {
   std::uint64_t puts = 0;
@@ -62,9 +68,9 @@ class Store {
   // and the response lacks all keys and `more`. The changes are the same in both cases.
   Answer<OperationResponse> write(const Operation& operation, std::uint64_t bytes_max,
                                   bool& is_whole);
-  // An upper bound of the memory for what the operation would return or copy if it were applied
-  // now. The count stops above `bytes_max`.
-  std::uint64_t measure(const Operation& operation, std::uint64_t bytes_max) const;
+  // What the operation would cost at most if it were applied now. The count of returned bytes stops
+  // above `bytes_max`.
+  Cost measure(const Operation& operation, std::uint64_t bytes_max) const;
   // No revision before this one can be read any more. Returns the present revision.
   Answer<Revision> compact(std::int64_t revision);
   // Removes what up to `changes_max` compacted changes have made unreadable, without waiting for

@@ -39,14 +39,17 @@ bool is_known_position(BytesView position) {
 
 class FrozenEngine final : public FrozenRecords {
  public:
-  explicit FrozenEngine(const storage::Engine& engine)
-      : snapshot_(engine.snapshot_with_writes()), backend_(*snapshot_) {}
+  FrozenEngine(std::unique_ptr<storage::Snapshot> snapshot, Remembered remembered)
+      : snapshot_(std::move(snapshot)),
+        remembered_(std::move(remembered)),
+        backend_(*snapshot_, remembered_) {}
   const mvcc::Backend& backend() const override { return backend_; }
   Status status() const override { return snapshot_->status(); }
 
  private:
   std::unique_ptr<storage::Snapshot> snapshot_;
-  EngineBackend backend_;
+  Remembered remembered_;
+  IndexedSnapshot backend_;
 };
 
 }  // namespace
@@ -70,7 +73,13 @@ void DiskMachine::put_position(storage::Engine& engine, LogIndex applied, std::u
 }
 
 std::unique_ptr<FrozenRecords> DiskMachine::freeze() const {
-  return std::make_unique<FrozenEngine>(*engine_);
+  return std::make_unique<FrozenEngine>(engine_->snapshot_with_writes(), Remembered());
+}
+
+std::unique_ptr<FrozenRecords> DiskMachine::freeze_shown(const Cancellation& cancellation) const {
+  auto snapshot = engine_->snapshot(storage::ReadFrom::kDisk);
+  snapshot->stop_on(cancellation);
+  return std::make_unique<FrozenEngine>(std::move(snapshot), backend_->remembered());
 }
 
 Status DiskMachine::open(Yield& yield) {

@@ -51,6 +51,7 @@ class DiskMachine final : public Machine {
   std::optional<LogIndex> durable() const override { return durable_; }
   Status show(Yield& yield, const View& view) const override;
   Status scan(Yield& yield, const View& view) const override;
+  std::unique_ptr<FrozenRecords> freeze_shown(const Cancellation& cancellation) const override;
   std::uint64_t digest() const override { return digest_; }
   void expect(Yield& yield, const std::vector<Blob>& commands) override;
   Result<std::shared_ptr<machine::Capture>> capture(Yield& yield) override {

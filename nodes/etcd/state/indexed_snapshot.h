@@ -32,7 +32,8 @@ class IndexedSnapshot final : public EngineBackend {
     return {remembered_.keys ? &*remembered_.keys : nullptr, remembered_.revision};
   }
   bool copy_hot(BytesView version_key, Bytes& record) const override {
-    return mvcc::position_of(version_key).revision <= remembered_.revision &&
+    return remembered_.values != nullptr &&
+           mvcc::position_of(version_key).revision <= remembered_.revision &&
            remembered_.values->copy(version_key, record);
   }
 

@@ -65,6 +65,8 @@ class Machine : public machine::Machine {
   virtual Status show(Yield& yield, const View& view) const = 0;
   // The same for a long read. The error is abandoned() if the task's request is cancelled.
   virtual Status scan(Yield& yield, const View& view) const { return show(yield, view); }
+  // The records that show() has now, with a saved store. Reads stop after the cancellation.
+  virtual std::unique_ptr<FrozenRecords> freeze_shown(const Cancellation& cancellation) const = 0;
 
  protected:
   using Call = std::function<void(mvcc::Store&)>;

@@ -14,8 +14,13 @@ constexpr std::size_t kRecordBytes = 1024;
 
 class CopiedRecords final : public FrozenRecords {
  public:
-  explicit CopiedRecords(const machine::MemoryState& state) {
-    for (const auto& [key, value] : state.values()) copy_.put(key, value);
+  CopiedRecords(const mvcc::Backend& records, const mvcc::Store& store) {
+    const auto cursor = records.cursor();
+    for (cursor->seek(""); cursor->valid(); cursor->next())
+      copy_.put(cursor->key(), cursor->value());
+    mvcc::Store saved(copy_);
+    saved.continue_from(store);
+    saved.save();
   }
   const mvcc::Backend& backend() const override { return copy_; }
 
@@ -26,7 +31,12 @@ class CopiedRecords final : public FrozenRecords {
 }  // namespace
 
 std::unique_ptr<FrozenRecords> MemoryMachine::freeze() const {
-  return std::make_unique<CopiedRecords>(state_);
+  return std::make_unique<CopiedRecords>(state_, *store_);
+}
+
+std::unique_ptr<FrozenRecords> MemoryMachine::freeze_shown(
+    const Cancellation& /*cancellation*/) const {
+  return std::make_unique<CopiedRecords>(command_.before(), *store_);
 }
 
 Status MemoryMachine::load(Yield& yield, LogIndex /*index*/, machine::Snapshot& from) {

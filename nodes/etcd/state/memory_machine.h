@@ -31,6 +31,7 @@ class MemoryMachine final : public Machine {
     view(*store_, command_.before());
     return {};
   }
+  std::unique_ptr<FrozenRecords> freeze_shown(const Cancellation& cancellation) const override;
   std::uint64_t digest() const override { return state_.digest(); }
   Result<std::shared_ptr<machine::Capture>> capture(Yield& yield) override;
   std::uint64_t capture_bytes() const override { return state_.encoded_bytes(); }

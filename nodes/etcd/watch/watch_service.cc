@@ -10,8 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "network/http2/connection.h"
-#include "network/http2/message_reader.h"
+#include "network/http2/parts.h"
 #include "nodes/base/marks.h"
 #include "nodes/base/why.h"
 #include "nodes/etcd/auth/origin.h"
@@ -43,6 +42,7 @@ watch::Request from_wire(pb::WatchCreateRequest&& message) {
   if (message.start_revision() > 0) {
     request.from = Revision(static_cast<std::uint64_t>(message.start_revision()));
   }
+  request.has_negative_start = message.start_revision() < 0;
   if (message.end_revision() > 0) {
     request.end = Revision(static_cast<std::uint64_t>(message.end_revision()));
   }
@@ -63,6 +63,8 @@ const char* text_of(watch::Response::Refusal refusal) {
              "--memory-mib-max";
     case watch::Response::Refusal::kNotPermitted:
       return "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
+    case watch::Response::Refusal::kNegativeStart:
+      return "etcdserver: mvcc: required revision has been compacted";
   }
   return "";
 }
@@ -112,7 +114,6 @@ http2::GrpcStatus WatchService::serve(Yield& yield, http2::ServerCall& call) {
   const auto stream = std::make_shared<Stream>();
   stream->id = live_.watches.open();
   stream->caller = decode_origin(origin_in(call.metadata())).caller;
-  stream->is_relayed = dynamic_cast<const http2::LocalStream*>(&call.stream()) != nullptr;
   streams_.emplace(stream->id, stream);
   world_.tasks.spawn("watch.read", [this, call, stream](Yield& reader) mutable {
     read_requests(reader, call, *stream);
@@ -220,18 +221,25 @@ void WatchService::send_history(Yield& yield, http2::Call& call, Stream& stream,
 // A revision may be larger than the memory, so its message leaves one page at a time.
 void WatchService::send_pages(Yield& yield, http2::Call& call, Stream& stream, const Bytes& head,
                               std::vector<EventPages::Page> pages) {
+  if (pages.size() == 1) {
+    if (!call.write_shared(yield, {shared(head), std::move(pages.front().bytes)}))
+      return stream.end();
+    events_ += pages.front().extent->events;
+    return;
+  }
   std::uint64_t bytes = head.size();
   for (const EventPages::Page& page : pages) bytes += page.extent->bytes;
-  MemoryBudget& budget = *memory_of(world_);
-  const std::uint64_t relayed_max = stream.is_relayed ? budget.share(MemoryUse::kRelayed) : bytes;
-  if (pages.size() > 1 && bytes > std::min(kResponseBytesMax, relayed_max)) {
+  if (bytes > kResponseBytesMax) {
     return stream.end(
         {http2::GrpcCode::kResourceExhausted,
          "the events of one revision have " + std::to_string(bytes) +
              because(why::kLargeResponse,
                      " bytes, too many for one message; watch with the option fragment")});
   }
-  if (!call.write_part(yield, shared(http2::message_prefix(bytes) + head))) return stream.end();
+  if (!http2::begin_long_message(yield, call, bytes) ||
+      !http2::continue_long_message(yield, call, shared(head))) {
+    return stream.end();
+  }
   for (auto& [extent, events] : pages) {
     if (extent->bytes == 0) continue;
     if (!events) {
@@ -240,11 +248,7 @@ void WatchService::send_pages(Yield& yield, http2::Call& call, Stream& stream, c
       // How far a page looks beyond its last event depends on the index, which has changed since.
       watch::Reading same = extent->reading;
       if (extent->next.revision > extent->last) same.until = extent->last;
-      // The relay has room for the whole message, for which the holders of other answers may wait.
-      Result<EventPages::Page> again =
-          stream.is_relayed
-              ? pages_.load(yield, same, budget.count(MemoryUse::kAnswer, extent->bytes))
-              : pages_.read(yield, same);
+      Result<EventPages::Page> again = pages_.read(yield, same);
       if (!again) return end_by_damage(stream, again.error());
       if (again->extent->bytes != extent->bytes || again->extent->events != extent->events) {
         return stream.end(
@@ -254,7 +258,7 @@ void WatchService::send_pages(Yield& yield, http2::Call& call, Stream& stream, c
       }
       events = std::move(again->bytes);
     }
-    if (!call.write_part(yield, std::move(events))) return stream.end();
+    if (!http2::continue_long_message(yield, call, std::move(events))) return stream.end();
     events_ += extent->events;
   }
 }

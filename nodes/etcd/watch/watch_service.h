@@ -45,7 +45,6 @@ class WatchService {
 
     watch::StreamId id;
     access::Caller caller;
-    bool is_relayed = false;              // by this node, which holds each message as a whole
     std::uint64_t accounts_revision = 0;  // by which its watchers were checked
     fiber::Event to_send;                 // the core may have something to send, or the stream ends
     fiber::Event sent;                    // the core may take further requests, or the stream ends

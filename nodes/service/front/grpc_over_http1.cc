@@ -12,6 +12,7 @@
 #include "network/http1/departure.h"
 #include "network/http2/local_client.h"
 #include "network/http2/message_reader.h"
+#include "network/http2/parts.h"
 #include "nodes/fiber/read_in_room.h"
 #include "nodes/service/access/origin.h"
 
@@ -38,15 +39,24 @@ struct RelayedCall {
 
   bool write_answers(Yield& yield, http1::WriteBody& write) {
     while (const std::optional<Bytes> message = call->read_or_rest(yield)) {
-      if (!write(http2::message_prefix(message->size())) || !write(*message)) return false;
+      if (missing != 0) {
+        missing -= message->size();
+      } else if (const auto length = http2::length_announced_by(*message)) {
+        missing = *length;
+      } else if (!write(http2::message_prefix(message->size()))) {
+        return false;
+      }
+      if (!write(*message)) return false;
     }
-    if (!yield.rests()) status = call->wait_for_status(yield);
-    return true;
+    if (yield.rests()) return true;
+    status = call->wait_for_status(yield);
+    return missing == 0;
   }
 
   std::shared_ptr<http2::ClientCall> call;
   http1::Departure departure;
   http2::GrpcStatus status;
+  std::size_t missing = 0;  // of a message that comes in parts
 };
 
 http2::GrpcStatus check_messages(BytesView body) {
@@ -67,7 +77,7 @@ http1::Response relay_call(Yield& yield, World& world, http2::LocalClient& grpc,
     return {.status = 415, .body = "this path is a method of gRPC; send application/grpc\n"};
   if (const http2::GrpcStatus checked = check_messages(request.body); !checked.ok())
     return {.content_type = kGrpcType, .headers = http2::to_metadata(checked)};
-  http2::CallOptions options;
+  http2::CallOptions options = http2::accepting_parts({});
   for (const auto& header : request.headers) {
     if (std::ranges::count(kHeadersOfTransport, std::string_view(header.first)) == 0)
       options.metadata.push_back(header);

@@ -107,6 +107,7 @@ bool Watches::takes_requests(StreamId stream) const {
 }
 
 Response::Refusal Watches::refusal_of(const Stream& stream, const Request& request) const {
+  if (request.has_negative_start) return Response::Refusal::kNegativeStart;
   if (!request.permitted) return Response::Refusal::kNotPermitted;
   const KeyRange& keys = request.selection.keys;
   if (!keys.single() && !keys.endless() && keys.end <= keys.key) {

@@ -32,6 +32,7 @@ struct Request {
   WatcherId id;                      // zero: the stream's next free number, from 0
   bool permitted = true;             // otherwise it is refused, in its turn
   std::optional<Revision> end = {};  // the first revision that it does not want; not zero
+  bool has_negative_start = false;   // then it is refused, in its turn
 };
 
 struct Response {
@@ -43,7 +44,14 @@ struct Response {
     kEvents,
     kProgress,
   };
-  enum class Refusal { kNone, kEmptyRange, kDuplicateId, kTooManyWatchers, kNotPermitted };
+  enum class Refusal {
+    kNone,
+    kEmptyRange,
+    kDuplicateId,
+    kTooManyWatchers,
+    kNotPermitted,
+    kNegativeStart
+  };
 
   Kind kind = Kind::kEvents;
   std::optional<WatcherId> watcher;  // none: all watchers of the stream

@@ -25,7 +25,7 @@ std::vector<Option> protocol_and_limit_options() {
        .value = 0},
       {.name = "limits",
        .description = "in the simulator, 1: the limits of requests and watches, the cache and the "
-                      "interval of progress reports are small; 2: so is the limit of responses",
+                      "interval of progress reports are small; 2: so is the memory of a response",
        .value = 0,
        .allowed = {0, 2}},
       {.name = "quota_kib",

@@ -74,8 +74,10 @@ std::vector<Allowance> allowed_in_all() {
 
 std::vector<Allowance> allowed_in_mvcc() {
   return {
-      at_limit("responses", {why::kLargeResponse},
-               [](const Scenario& drawn) { return drawn.option("limits") >= 2; }),
+      {.name = "the scenario has a low limit on the values that a write keeps",
+       .forms = {"KV/Put", "KV/Txn", "/kv/put", "/kv/txn"},
+       .applies = [](const Scenario& drawn) { return drawn.option("limits") >= 2; },
+       .reasons = {why::kLargeResponse}},
       {.name = "a defragmentation takes longer than a request",
        .forms = {"efragment"},
        .reasons = {why::kLate}},

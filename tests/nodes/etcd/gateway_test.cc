@@ -12,6 +12,7 @@
 #include "network/etcd/health.pb.h"
 #include "nodes/base/base64.h"
 #include "nodes/etcd/gateway/from_json.h"
+#include "nodes/etcd/gateway/json_stream.h"
 #include "nodes/etcd/gateway/routes.h"
 #include "nodes/etcd/gateway/to_json.h"
 #include "nodes/etcd/locks/services.h"
@@ -55,6 +56,27 @@ TEST(GatewayJson, IsTheSameInPieces) {
   }));
   EXPECT_LT(rest.size(), 40'000U);
   EXPECT_EQ(pieces + rest, json);
+}
+
+TEST(GatewayJson, IsTheSameWhereverTheMessageIsCut) {
+  const std::string json =
+      R"({"header":{"revision":"300"},"succeeded":true,"responses":[{"response_range":{)"
+      R"("header":{},"kvs":[{"key":"YQ==","value":"YWJjZGVmZ2g="},{"lease":"-1"}],"more":true}},)"
+      R"({"response_txn":{"responses":[{"response_put":{}}]}}]})";
+  const gateway::Type& type = gateway::type_named("etcdserverpb.TxnResponse");
+  const Bytes message = gateway::messages_from_json(type, json)->front();
+  for (std::size_t step = 1; step <= message.size(); ++step) {
+    gateway::JsonStream stream(type, message.size());
+    Bytes converted;
+    for (std::size_t at = 0; at < message.size(); at += step) {
+      EXPECT_FALSE(stream.is_done());
+      ASSERT_TRUE(stream.append(converted, BytesView(message).substr(at, step)));
+    }
+    EXPECT_TRUE(stream.is_done());
+    EXPECT_EQ(converted, json);
+  }
+  Bytes ignored;
+  EXPECT_FALSE(gateway::JsonStream(type, message.size() - 1).append(ignored, message));
 }
 
 TEST(GatewayJson, AcceptsEachFormOfAValue) {

@@ -310,23 +310,55 @@ TEST(Responses, HaveAllKeysWhenOnlyTheFirstTableIsInTheCache) {
   EXPECT_EQ(store.ask<pb::RangeResponse>("KV/Range", every_key()).kvs_size(), 9);
 }
 
-TEST(Responses, ThatExceedTheirMemoryAreRefused) {
-  MaintainedStore store({.response_bytes = 1 << 20}, {}, 1);
+TEST(Responses, ThatExceedTheirMemoryComeInPieces) {
+  MaintainedStore store({.response_bytes = 128 << 10}, {}, 1);
   store.fill(12, 50 << 10);
   pb::RangeRequest range = every_key();
-  const GrpcStatus refused = store.call("KV/Range", range).status;
-  EXPECT_EQ(refused.code, GrpcCode::kResourceExhausted);
-  EXPECT_NE(refused.message.find("512 KiB that --memory-mib-max"), std::string::npos);
+  range.set_sort_order(pb::RangeRequest::DESCEND);
+  const auto whole = store.ask<pb::RangeResponse>("KV/Range", range);
+  ASSERT_EQ(whole.kvs_size(), 12);
+  EXPECT_EQ(whole.kvs(0).key(), "k9");
   pb::TxnRequest txn;
   *txn.add_success()->mutable_request_range() = range;
-  EXPECT_EQ(store.call("KV/Txn", txn).status, refused);
-  EXPECT_EQ(store.ask<pb::RangeStreamResponse>("KV/RangeStream", range).range_response().kvs_size(),
-            12);
-  range.set_limit(10);
-  EXPECT_EQ(store.ask<pb::RangeResponse>("KV/Range", range).kvs_size(), 10);
-  range.set_limit(1);
-  range.set_sort_order(pb::RangeRequest::DESCEND);
-  EXPECT_EQ(store.ask<pb::RangeResponse>("KV/Range", range).kvs(0).key(), "k9");
+  EXPECT_EQ(store.ask<pb::TxnResponse>("KV/Txn", txn).responses(0).response_range().kvs_size(), 12);
+  EXPECT_EQ(store.call("KV/RangeStream", range).messages.size(), 12U);
+  const auto merged = store.ask<pb::RangeStreamResponse>("KV/RangeStream", range);
+  EXPECT_TRUE(merged.range_response().SerializeAsString() == whole.SerializeAsString());
+}
+
+TEST(Responses, InPiecesOutliveACompactionButNotAClientThatStopsReading) {
+  for (const Duration pause : {seconds(50), seconds(70)}) {
+    MaintainedStore store({.response_bytes = 128 << 10}, {}, 1);
+    store.fill(12, 50 << 10);
+    bool has_ended = false;
+    store.cluster.start_client([&](Yield& yield, World& world) {
+      http2::Client client(world, store.cluster.server(store.server).address);
+      http2::ClientCall open = client.begin(yield, "/etcdserverpb.KV/RangeStream");
+      pb::RangeRequest range = every_key();
+      range.set_sort_target(pb::RangeRequest::VALUE);
+      open.write(yield, range.SerializeAsString());
+      open.read(yield);
+      pb::DeleteRangeRequest erase;
+      erase.set_key("k");
+      erase.set_range_end("l");
+      EXPECT_TRUE(client.call(yield, "/etcdserverpb.KV/DeleteRange", erase.SerializeAsString())
+                      .status.ok());
+      pb::CompactionRequest compaction;
+      compaction.set_revision(14);
+      compaction.set_physical(true);
+      EXPECT_TRUE(client.call(yield, "/etcdserverpb.KV/Compact", compaction.SerializeAsString())
+                      .status.ok());
+      world.tasks.sleep_until(yield, world.clock.now() + pause);
+      int further_keys = 0;
+      while (open.read(yield)) ++further_keys;
+      EXPECT_EQ(further_keys == 11, pause < seconds(60));
+      EXPECT_EQ(open.wait_for_status(yield).ok(), pause < seconds(60));
+      has_ended = true;
+    });
+    store.cluster.simulation.run_until([&] { return has_ended; },
+                                       store.cluster.simulation.now() + seconds(90));
+    EXPECT_TRUE(has_ended);
+  }
 }
 
 // Answers get 768 KiB of it.

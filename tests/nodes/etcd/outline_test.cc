@@ -59,6 +59,35 @@ pb::TxnRequest draw_txn(int depth) {
   return txn;
 }
 
+Bytes read_in_pieces(const mvcc::Backend& records, BytesView outline) {
+  const int sort_bytes = draw(600);
+  auto response = std::get<OutlinedResponse>(
+      OutlinedResponse::plan(records, -1, outline, kAmple.response_bytes, sort_bytes));
+  Bytes whole;
+  while (!response.is_done()) whole += response.read(records, draw(400), sort_bytes);
+  RC_ASSERT(whole.size() == response.size());
+  return whole;
+}
+
+RC_GTEST_PROP(Outlines, OfReadsGiveTheWholeResponseInAnyPieces, ()) {
+  mvcc::MemoryBackend records;
+  mvcc::Store store(records);
+  for (int i = 0; i < 30; ++i) {
+    const Bytes write = draw_txn(0).SerializeAsString();
+    execute(store, {Method::kTxn, write});
+    pb::RangeRequest range;
+    draw_range(range);
+    range.set_limit(draw(2) * draw(8));
+    const Bytes message = range.SerializeAsString();
+    const Request request{Method::kRange, message};
+    const machine::Answer wanted = *execute(store, request);
+    const mvcc::Answer<Bytes> outline = outline_read(store, request);
+    RC_ASSERT(status_of(wanted).ok() == (outline.index() == 0));
+    if (outline.index() == 0)
+      RC_ASSERT(read_in_pieces(records, std::get<Bytes>(outline)) == *wanted.value);
+  }
+}
+
 RC_GTEST_PROP(Outlines, AreFilledToTheWholeResponseAlsoAfterLaterWrites, ()) {
   mvcc::MemoryBackend whole_records;
   mvcc::MemoryBackend records;
@@ -77,6 +106,7 @@ RC_GTEST_PROP(Outlines, AreFilledToTheWholeResponseAlsoAfterLaterWrites, ()) {
   }
   for (const auto& [outline, wanted] : outlines) {
     RC_ASSERT(std::get<Bytes>(fill_outline(records, -1, outline, kAmple)) == wanted);
+    RC_ASSERT(read_in_pieces(records, outline) == wanted);
     RC_ASSERT(fill_outline(records, -1, outline, {wanted.size() - 1, 1 << 20}).index() == 1U);
   }
 }

@@ -2,8 +2,10 @@
 
 kube-apiserver must be on the PATH. `./dev test-kubernetes` installs it."""
 
+import base64
 import contextlib
 import json
+import random
 import unittest
 
 import yaml
@@ -53,7 +55,11 @@ class ApiServer(Server):
             "service-account-issuer": "test", "service-account-key-file": pair.cert,
             "service-account-signing-key-file": pair.key, "authorization-mode": "RBAC"}
         flags |= other_flags
-        self.execute("kube-apiserver", *(f"--{name}={value}" for name, value in flags.items()))
+        self.flags = [f"--{name}={value}" for name, value in flags.items()]
+        self.launch()
+
+    def launch(self):
+        return self.execute("kube-apiserver", *self.flags)
 
     def request(self, method, path, body=None):
         headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"}
@@ -150,6 +156,21 @@ class Kubernetes(unittest.TestCase):
             events = [json.loads(lines.readline()) for _ in created]
         self.assertEqual({one["type"] for one in events}, {"ADDED"})
         self.assertEqual(names_of(one["object"] for one in events), names_of(created))
+
+
+class SmallBudget(unittest.TestCase):
+    def test_the_api_server_restarts_with_more_secrets_than_a_member_has_memory(self):
+        members = self.enterContext(etcd.Etcd("--memory-mib-max=256", members=(1,), tls=True))
+        api, draw = ApiServer(members.found()).await_ready(), random.Random(1)
+        for number in range(800):
+            secret = {"metadata": {"name": f"s{number}"},
+                      "data": {"k": base64.b64encode(draw.randbytes(500_000)).decode()}}
+            self.assertEqual(api.status("POST", f"{SPACE}/secrets", secret), 201)
+        api.launch().await_ready()
+        # This list is from the cache of the API server, which has read all secrets at once.
+        last = f"{SPACE}/secrets?resourceVersion=0&fieldSelector=metadata.name=s799"
+        self.assertEqual([one["data"] for one in api.call("GET", last)["items"]], [secret["data"]])
+        self.assertLess(members[1].memory_mib("VmHWM"), 256)
 
 
 class Move(unittest.TestCase):

@@ -1,6 +1,7 @@
 """Loads that etcd serves, and the limits that remain: load_test.py PROGRAMS."""
 
 import gzip
+import itertools
 import pathlib
 import random
 import re
@@ -42,10 +43,12 @@ class Client:
     def grant(self, seconds):
         pb.LeaseStub(self.channel).LeaseGrant(pb.LeaseGrantRequest(TTL=seconds))
 
-    def read(self, size):
-        for number in range(32):
-            self.put(size // 32, b"r/%d" % number)
-        self.kv.Range(pb.RangeRequest(key=b"r/", range_end=b"r0"))
+    def keep(self, size):
+        keys = [b"r/%d" % number for number in range(32)]
+        for key in keys:
+            self.put(size // 32, key)
+        self.kv.Txn(pb.TxnRequest(
+            success=[{"request_put": {"key": key, "ignore_value": True}} for key in keys]))
 
     def watch(self, count, key_bytes):
         """On one stream. Returns the reason of the first refusal."""
@@ -70,7 +73,7 @@ REQUESTS = {
     "a lease": Client.grant,
     "headers": lambda client, size: client.put(1, metadata=[("filler", "f" * size)]),
     "a JSON request": Client.put_json,
-    "a response": Client.read,
+    "values that a write keeps (`ignore_value`)": Client.keep,
     "all watchers": lambda client, size: client.watch(size // 40_512, 10_000),
 }
 PERCENT = (256 << 20) / 100
@@ -101,6 +104,15 @@ class Load(unittest.TestCase):
 
     def test_one_stream_has_more_than_4_mib_of_watchers(self):
         self.assertIsNone(Client(self, OURS).watch(5_000, 460))
+
+    def test_a_watch_from_a_negative_revision_is_canceled_and_its_stream_goes_on(self):
+        stream = pb.WatchStub(Client(self, OURS).channel).Watch(
+            (pb.WatchRequest(create_request={"key": b"k", "start_revision": start})
+             for start in (-1, -7, 0)), timeout=SECONDS_MAX)
+        refusal = (-1, True, True, "etcdserver: mvcc: required revision has been compacted")
+        self.assertEqual([(one.watch_id, one.created, one.canceled, one.cancel_reason)
+                          for one in itertools.islice(stream, 3)],
+                         [refusal, refusal, (0, True, False, "")])
 
     def test_compressed_puts_are_stored(self):
         client = Client(self, OURS, BUDGET)

@@ -33,7 +33,7 @@ class RecordedStore {
   // All that each server holds, whether or not it is up to date.
   void read_states(Yield& yield);
 
-  // Whether later ranges and states use RangeStream, which no limit of responses refuses.
+  // Whether later ranges and states use RangeStream.
   void stream_ranges(bool streams) { streams_ranges_ = streams; }
 
   // Whether ask() treats each range that names a revision as ask_past() does.

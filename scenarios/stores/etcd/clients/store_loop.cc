@@ -65,10 +65,7 @@ void StoreLoop::compact(Yield& yield, std::int64_t revision) {
   client.call_at(yield, client.server(), "/etcdserverpb.Maintenance/Defragment", "");
 }
 
-void StoreLoop::end(Yield& yield) {
-  if (context_.scenario.option("limits") != 0) store_.stream_ranges(true);
-  store_.read_states(yield);
-}
+void StoreLoop::end(Yield& yield) { store_.read_states(yield); }
 
 void StoreLoop::read_back(Yield& yield, const std::string& key) { ask(yield, {.keys = {key, {}}}); }
 

@@ -32,7 +32,8 @@ class WatcherTable {
     std::int64_t id = request.watch_id();
     const std::size_t bytes = kBytesOfWatcher + request.key().size() + request.range_end().size();
     const bool is_empty = !request.range_end().empty() && request.range_end() <= request.key();
-    if (is_empty || (id != 0 && bytes_.contains(id)) || bytes > free_bytes_) {
+    if (is_empty || request.start_revision() < 0 || (id != 0 && bytes_.contains(id)) ||
+        bytes > free_bytes_) {
       answers.emplace_back("-1 created canceled");
       return;
     }
@@ -270,6 +271,7 @@ class LimitsClient : public JudgingLoop {
     // Four of these fill a stream with small limits exactly.
     create.mutable_key()->resize(512 - WatcherTable::kBytesOfWatcher, '.');
     if (one_in(8)) create.set_range_end(one_in(2) ? create.key() : key(0));
+    if (one_in(8)) create.set_start_revision(-1 - roll(2));
     table.create(create);
     return request;
   }

@@ -21,6 +21,7 @@ std::string text_of(Response::Refusal refusal) {
     case Response::Refusal::kDuplicateId: return " duplicate id";
     case Response::Refusal::kTooManyWatchers: return " too many watchers";
     case Response::Refusal::kNotPermitted: return "not permitted";
+    case Response::Refusal::kNegativeStart: return " negative start";
   }
   return "?";
 }

@@ -393,6 +393,7 @@ SegmentHeader Log::next_header(const Bytes& opening, std::uint64_t room, bool re
                        .many_groups = options_.many_groups};
   const bool is_short = reserve_ == Reserve::kReleased;
   std::uint64_t usual = options_.segment_bytes;
+  if (!restarts && !is_short) usual = std::max(usual, long_segment_bytes_);
   if (header.many_groups) {
     if (!restarts && !is_short) usual = std::max(usual, segment_bytes_for(seen_.size()));
     header.claim_bytes = half_of_claims(seen_.size(), is_short ? usual / 4 : usual);

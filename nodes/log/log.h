@@ -80,6 +80,8 @@ class Log {
   // REQUIRES: the entries of each group are consecutive, and there is at least one.
   using Carried = std::map<GroupId, std::vector<Record>>;
   void carry(Carried entries) { carried_ = std::move(entries); }
+  // The next segments have this size if that is more than the usual one, and the disk is not full.
+  void lengthen_segments(std::uint64_t bytes) { long_segment_bytes_ = bytes; }
 
   // Keeps at least so many bytes of the disk, beside the segments; none when the log is opened. A
   // file that holds nothing. Errors: kNoSpace, which is not final; there is no reserve then.
@@ -157,6 +159,7 @@ class Log {
   Groups groups_;
   SegmentUses uses_;
   Carried carried_;
+  std::uint64_t long_segment_bytes_ = 0;
 
   Bytes buffer_;  // frames, not sealed
   std::uint64_t records_buffered_ = 0;

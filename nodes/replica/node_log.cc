@@ -18,6 +18,15 @@ const trace::Probe kFullProbe{"replica.disk_full", trace::Probe::Need::kOptional
 // (nodes/log/FORMAT.md).
 constexpr Duration kSettleAfter = milliseconds(20);
 constexpr std::uint64_t kRemovedPerFlush = 2;
+// A new segment takes about four syncs. If each takes this long, flushes are large, and most of
+// them would begin a segment. So a segment then has space for several flushes.
+constexpr Duration kSlowSync = milliseconds(40);
+constexpr std::int64_t kSyncsPerSegment = 4;
+constexpr std::uint64_t kFlushesPerSegment = 16;
+// Such a segment takes at most these parts of the free space, and of the limit of the log.
+constexpr std::uint64_t kLongSegmentsInFree = 32;
+constexpr std::uint64_t kLongSegmentsInLog = 8;
+constexpr std::uint64_t kUsualPerLongSegment = 32;
 
 // The log does not know that there may be no other member.
 Error with_advice(Error error) {
@@ -167,11 +176,28 @@ void NodeLog::run(Yield& yield) {
   }
 }
 
+Status NodeLog::write_buffered(Yield& yield) {
+  std::uint64_t segment_bytes = 0;
+  if (is_disk_slow_ && !is_full()) {
+    segment_bytes = std::min({kFlushesPerSegment * bytes_buffered(),
+                              world_.disk.free_bytes(yield) / kLongSegmentsInFree,
+                              kUsualPerLongSegment * options_.segment_bytes});
+    if (bytes_max_ != 0) segment_bytes = std::min(segment_bytes, bytes_max_ / kLongSegmentsInLog);
+  }
+  log_->lengthen_segments(segment_bytes);
+  const Instant began = world_.clock.now();
+  const std::uint64_t created = segments_created();
+  Status done = log_->flush(yield);
+  const auto segments = static_cast<std::int64_t>(segments_created() - created);
+  is_disk_slow_ = world_.clock.now() - began >= kSlowSync * (1 + kSyncsPerSegment * segments);
+  return done;
+}
+
 // Once a base is durable, the segments before it can go.
 Status NodeLog::flush(Yield& yield) {
   const std::uint64_t created = segments_created();
   bool base = std::exchange(base_written_, false);
-  Status done = log_->flush(yield);
+  Status done = write_buffered(yield);
   if (!done && base) base_written_ = true;  // it may lie behind the entries that found no space
   for (log::SpaceClaim waiting; !done && log_->is_full();) {
     if (!waiting) waiting = keeper_.wait();
@@ -183,7 +209,7 @@ Status NodeLog::flush(Yield& yield) {
       if (Status offered = log::offer_spare(yield, world_.disk, directory_); !offered)
         return offered;
     }
-    done = log_->flush(yield);
+    done = write_buffered(yield);
   }
   backlog_bytes_ = 0;
   if (!done || !base) return done;

@@ -57,6 +57,8 @@ class NodeLog {
   // Buffers a record until sync() has been called and a flush is done.
   void append(const log::Record& record);
   void sync() { to_sync_.set(); }
+  // The log should stay below this size. Zero: there is no limit.
+  void set_bytes_max(std::uint64_t bytes) { bytes_max_ = bytes; }
   void carry(log::Log::Carried entries) { log_->carry(std::move(entries)); }
   // A write has found no space: gives up the reserve for it.
   void want_space();
@@ -98,6 +100,7 @@ class NodeLog {
  private:
   void run(Yield& yield);
   Status flush(Yield& yield);
+  Status write_buffered(Yield& yield);
   Status make_room_for_flush(Yield& yield);
   log::SpaceKeeper::Ports keeper_ports();
   void tell_space();
@@ -116,6 +119,8 @@ class NodeLog {
   bool told_full_ = false;
   std::set<NodeId> full_peers_;
   std::uint64_t backlog_bytes_ = 0;
+  std::uint64_t bytes_max_ = 0;
+  bool is_disk_slow_ = false;  // by the last flush
 };
 
 }  // namespace plumbline::replica

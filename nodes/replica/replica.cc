@@ -80,6 +80,7 @@ Replica::Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* ho
       attendance_(std::make_unique<Attendance>(world, log_)),
       group_host_(host),
       deadlines_(world, [this](GroupId group) { deadline_reached(group); }) {
+  log_.set_bytes_max(groups.front().log_bytes_max);
   if (host != nullptr) {
     ReplicaOptions& node = groups.front();
     node.log = with_format(node.log, host);

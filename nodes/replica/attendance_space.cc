@@ -1,4 +1,4 @@
-// How a node that cannot make room gives up its state: the shell of witness::GivingUp.
+// How a node that cannot free space gives up its state: the shell of witness::GivingUp.
 
 #include <string>
 #include <utility>
@@ -43,7 +43,7 @@ void Attendance::disk_stays_full() {
     group_->hand_over();
   }
   measure_room_at_ = Instant::never();
-  world_.tasks.spawn("measure room", [this](Yield& yield) {
+  world_.tasks.spawn("measure space", [this](Yield& yield) {
     const auto names = names_of_replica(yield);
     std::uint64_t own = bytes_of_tree(yield, world_.disk, kAsideDirectory);
     for (const std::string& name : names ? *names : std::vector<std::string>())
@@ -82,7 +82,7 @@ bool Attendance::gives_up_by(NodeId from, const witness::Stamp& stamp) {
       log_.wait_to_begin(yield);
     }
     store_and_restart(yield,
-                      "it cannot make room on its disk, and a majority has its data; it deletes "
+                      "it cannot free space on its disk, and a majority has its data; it deletes "
                       "its state, and is rebuilt as a new replica");
   });
   return true;

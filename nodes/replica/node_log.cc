@@ -25,7 +25,7 @@ constexpr std::int64_t kSyncsPerSegment = 4;
 constexpr std::uint64_t kFlushesPerSegment = 16;
 // Such a segment takes at most these parts of the free space, and of the limit of the log.
 constexpr std::uint64_t kLongSegmentsInFree = 32;
-constexpr std::uint64_t kLongSegmentsInLog = 8;
+constexpr std::uint64_t kLongSegmentsInLog = 4;
 constexpr std::uint64_t kUsualPerLongSegment = 32;
 
 // The log does not know that there may be no other member.
@@ -182,7 +182,11 @@ Status NodeLog::write_buffered(Yield& yield) {
     segment_bytes = std::min({kFlushesPerSegment * bytes_buffered(),
                               world_.disk.free_bytes(yield) / kLongSegmentsInFree,
                               kUsualPerLongSegment * options_.segment_bytes});
-    if (bytes_max_ != 0) segment_bytes = std::min(segment_bytes, bytes_max_ / kLongSegmentsInLog);
+    // A leader refuses commands at seven eighths of the limit.
+    const std::uint64_t accepted = bytes_max_ - bytes_max_ / 8;
+    const std::uint64_t left = accepted - std::min(accepted, bytes() + options_.segment_bytes);
+    if (bytes_max_ != 0)
+      segment_bytes = std::min({segment_bytes, bytes_max_ / kLongSegmentsInLog, left});
   }
   log_->lengthen_segments(segment_bytes);
   const Instant began = world_.clock.now();

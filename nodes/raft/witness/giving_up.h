@@ -8,7 +8,7 @@
 
 namespace plumbline::witness {
 
-// What a node reports while it cannot make room on its disk (nodes/log/space.h).
+// What a node reports while it cannot free space on its disk (nodes/log/space.h).
 struct Stuck {
   // Zero: the node is not stuck. Otherwise it is the same until the node has made progress.
   std::uint32_t number = 0;

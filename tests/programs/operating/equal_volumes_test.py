@@ -144,7 +144,7 @@ class Short(OnVolumes):
 
         self.for_each(("controller",), check)
 
-    def test_a_member_that_cannot_make_room_gives_up_its_state(self):
+    def test_a_member_that_cannot_free_space_gives_up_its_state(self):
         self.for_each(("mvcc",), self.check_smaller_member, size=LARGE_VALUE)
 
 

@@ -114,6 +114,7 @@ class Alerts(unittest.TestCase):
     def test_a_full_disk(self):
         cluster = self.start(kind="map")
         cluster.kill()
+        (cluster[1].data / "store/log/reserve").unlink()
         (cluster.path / "full-disk").touch()
         cluster.start(variables={"LD_PRELOAD": given.bad_disk})
         with self.expect_alerts(cluster, "full disk"):

@@ -23,6 +23,13 @@ extern "C" int statvfs(const char* path, struct statvfs* volume) noexcept {
   static auto* const real = reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, "statvfs"));
   const int result = real(path, volume);
   if (result == 0) volume->f_bavail = volume->f_blocks / (is_bad() ? 100 : 1);
+  return result;
+}
+
+extern "C" int fstatvfs(int file, struct statvfs* volume) noexcept {
+  using Function = int(int, struct statvfs*);
+  static auto* const real = reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, "fstatvfs"));
+  const int result = real(file, volume);
   if (result == 0 && ::access("full-disk", F_OK) == 0) volume->f_bavail = 0;
   return result;
 }

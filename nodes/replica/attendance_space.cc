@@ -1,11 +1,13 @@
 // How a node that cannot free space gives up its state: the shell of witness::GivingUp.
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "nodes/replica/attendance.h"
 #include "nodes/replica/member_file.h"
+#include "nodes/replica/replica.h"
 #include "nodes/world/aside.h"
 #include "nodes/world/space.h"
 
@@ -17,6 +19,14 @@ constexpr trace::Kind kGivesUp{"replica.gives_up",
 const trace::Probe kStateGivenUp{"replica.state_given_up", trace::Probe::Need::kOptional};
 
 constexpr Duration kMeasureRoomEvery = seconds(1);
+
+// Beside a machine that names no folders, a file may be the machine's or an operator's. It can be
+// neither kept nor deleted for space, so the node offers no space while one exists.
+bool may_delete(const std::vector<std::string>& names, const ReplicaOptions& options) {
+  return !options.state_folders.empty() || std::ranges::all_of(names, [](const std::string& name) {
+    return name == Replica::kLogDirectory || name.starts_with(Replica::kSnapshotDirectory);
+  });
+}
 
 }  // namespace
 
@@ -49,7 +59,7 @@ void Attendance::disk_stays_full() {
     for (const std::string& name : names ? *names : std::vector<std::string>())
       own += bytes_of_tree(yield, world_.disk, name);
     const std::uint64_t free = world_.disk.free_bytes(yield);
-    room_ = log_.space().room_without(own, free);
+    room_ = names && may_delete(*names, options()) ? log_.space().room_without(own, free) : 0;
     measure_room_at_ = world_.clock.now() + kMeasureRoomEvery;
   });
 }

@@ -27,8 +27,8 @@ std::uint32_t GivingUp::permit(NodeId node, const Local& local) {
   if (local.core.configuration().protocol == raft::kFirstProtocol) return 0;
   const Request& request = found->second;
   if (request.term != local.core.term() || request.heard - request.began < patience_ ||
-      request.stuck.room < local.state_bytes || !are_others_healthy(node, request, local) ||
-      is_other_node_rebuilt(node, local)) {
+      request.stuck.room == 0 || request.stuck.room < local.state_bytes ||
+      !are_others_healthy(node, request, local) || is_other_node_rebuilt(node, local)) {
     return 0;
   }
   ReplicaId latest;

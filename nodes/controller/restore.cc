@@ -9,6 +9,8 @@ namespace plumbline::controller {
 Result<Revision> restore_store(World& world, const replica::ReplicaOptions& options,
                                machine::Snapshot& backup) {
   if (const Status is_new = replica::check_has_no_log(world.disk); !is_new) return is_new.error();
+  if (const Status fits = replica::check_state_fits(world.disk, backup.bytes()); !fits)
+    return fits.error();
   const replica::FirstLog first{
       .applied = LogIndex(1),
       .identity = replica::new_identity_or(

@@ -86,10 +86,14 @@ Result<Revision> restore_store(World& world, const replica::ReplicaOptions& opti
   const auto read =
       backup::read(Yield::never(), file, kStore, std::bind_front(&RestoredState::take, &state));
   if (!read) return read.error();
+  const auto captured = machine::capture_of(state);
+  if (const Status is_new = replica::check_has_no_log(world.disk); !is_new) return is_new.error();
+  if (const Status fits = replica::check_state_fits(world.disk, captured->bytes()); !fits)
+    return fits.error();
   const Result<raft::GroupIdentity> identity = replica::begin_restore(world, options);
   if (!identity) return identity.error();
   const replica::FirstLog first{LogIndex(state.revision().value), *identity};
-  const Status done = replica::end_restore(world, options, first, *machine::capture_of(state));
+  const Status done = replica::end_restore(world, options, first, *captured);
   if (!done) return done.error();
   return state.revision();
 }

@@ -130,6 +130,15 @@ Status write_empty_log(World& world, const ReplicaOptions& options) {
   return write_log_at_once(world, options.log, [&](log::Log& log) { append_empty(log, options); });
 }
 
+Status check_state_fits(Disk& disk, std::uint64_t bytes) {
+  const std::uint64_t free = disk.free_bytes(Yield::never());
+  if (bytes <= free) return {};
+  return Error{Errc::kNoSpace,
+               "the restored data needs " + std::to_string(bytes) + " bytes, and the volume has " +
+                   std::to_string(free) + " free; name a directory on a larger one with --data",
+               /*by_system=*/true};
+}
+
 // A folder of snapshots without a log stops a node: see check_log_exists().
 Result<raft::GroupIdentity> begin_restore(World& world, const ReplicaOptions& options) {
   Yield& yield = Yield::never();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "nodes/raft/types.h"
@@ -36,6 +37,9 @@ inline raft::GroupIdentity new_identity_or(const ReplicaOptions& options,
                                            raft::GroupIdentity usual) {
   return options.raft.new_identity ? options.raft.new_identity : usual;
 }
+
+// Before a restore writes a state of a known size. Errors: kNoSpace, with both sizes.
+Status check_state_fits(Disk& disk, std::uint64_t bytes);
 
 // For a store whose first group keeps its state in memory. From begin_restore() until
 // end_restore() has succeeded, no node starts on the disk. Returns a new identity. Errors: as of

@@ -5,6 +5,7 @@ import contextlib
 import json
 import re
 import shutil
+import time
 import unittest
 
 from support import STORES, insist, main, until
@@ -92,7 +93,7 @@ class OnVolumes(unittest.TestCase):
         until(store.put_next)
         self.expect_all_keys(store)
 
-    def check_smaller_member(self, store, kept=0.55):
+    def check_smaller_member(self, store, kept=0.55, notes=None):
         """The others go on until its volume cannot hold their data. After the deletes, the data
         takes the share `kept` of it, which does not fit beside its old state."""
         mib = VOLUME_MIB[store.kind]
@@ -102,7 +103,13 @@ class OnVolumes(unittest.TestCase):
         store.await_status("node 3 ")
         self.assertTrue(store.is_full(3))
         self.assertNotIn(GIVES_UP, store.nodes[3].log())
+        if notes:
+            notes.touch()
         delete(store, store.keys[int(kept * (mib << 20) / store.size):], 1, 2)
+        if notes:
+            time.sleep(15)  # longer than a member waits before it gives up
+            self.assertNotIn(GIVES_UP, store.nodes[3].log())
+            notes.unlink()
         await_whole(store)
         self.assertIn(GIVES_UP, store.nodes[3].log())
         self.expect_all_keys(store)
@@ -128,6 +135,20 @@ class Short(OnVolumes):
             await_whole(store)
 
         self.for_each(("map", "mvcc"), check, size=LARGE_VALUE)
+
+    def test_a_restore_that_cannot_fit_says_so_before_it_writes(self):
+        def check(store):
+            store.found()
+            while len(store.keys) < 24:
+                until(store.put_next)
+            insist(store.ctl, "backup", "saved")
+            store.kill(1)
+            shutil.rmtree(store.path / "n1")
+            store.mount_new_volume(1, 8)
+            self.assertIn("the restored data needs",
+                          store.launch_first("--restore=saved").await_exit(3))
+
+        self.for_each(("map", "controller"), check, size=LARGE_VALUE)
 
     def test_one_full_member_costs_the_others_no_history(self):
         def check(store):
@@ -155,6 +176,10 @@ class Long(OnVolumes):
 
     def test_a_smaller_member_of_the_other_stores_gives_up_its_state(self):
         self.for_each(("map", "partition"), self.check_smaller_member, size=LARGE_VALUE)
+
+    def test_the_map_deletes_no_file_of_an_operator_for_space(self):
+        self.for_each(("map",), lambda store: self.check_smaller_member(
+            store, notes=store.path / "n3/store/notes"), size=LARGE_VALUE)
 
     def test_a_member_that_has_missed_much_is_rebuilt_although_two_states_do_not_fit(self):
         def check(store):

@@ -68,6 +68,8 @@ class Replica : public Node {
   // The node accepts no writes: its disk has no space, or not enough for a snapshot that would make
   // the log shorter.
   bool is_full() const { return log_.is_full(); }
+  // Records that it has accepted cannot be written until it has freed space.
+  bool waits_for_space() const { return log_.waits_for_space(); }
   std::uint64_t log_segments() const { return log_.segments(); }
   std::uint64_t log_bytes() const { return log_.bytes(); }
   // Before the node is stopped in good order: hands leadership over, makes durable what was

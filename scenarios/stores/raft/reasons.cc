@@ -47,6 +47,7 @@ void observe_replica(const SimCluster& cluster, NodeId node, Facts& facts) {
   if ((facts.flags & kIsVoter) != 0 || !raft::was_removed(core)) facts.leader = group.leader_node();
   const replica::SnapshotInbox* const inbox = group.snapshots().inbox();
   if (inbox != nullptr && inbox->index() > group.applied()) facts.flags |= kGetsSnapshot;
+  if (member->waits_for_space()) facts.flags |= kLacksSpace;
   if (core.leading() != nullptr) observe_leader(group, facts);
 }
 
@@ -156,12 +157,13 @@ void report_unforeseen_refusal(const Server& server, const std::string& answer) 
 std::shared_ptr<const Reasons> with_shared_reasons(Reasons own) {
   own.observers.insert(own.observers.begin(), {observe_machine, observe_replica});
   for (Reason& one : shared_reasons()) own.all.push_back(std::move(one));
-  // A member reads from its own state, so it waits for a snapshot of any size. Liveness demands
-  // that it catches up.
+  // A member reads from its own state, so it waits for a snapshot of any size. A write that is in
+  // its log can no longer be refused, so it waits for space. Liveness demands that both waits end.
   if (own.has_model) {
     own.has_model = [of_store = own.has_model](const Refused& one) {
       return of_store(one) || (one.request.reasons.contains(why::kLate) &&
-                               one.had(kGetsSnapshot, one.request.server));
+                               (one.had(kGetsSnapshot, one.request.server) ||
+                                (one.had(kLacksSpace, one.request.server) && was_disk_full(one))));
     };
   }
   return std::make_shared<const Reasons>(std::move(own));

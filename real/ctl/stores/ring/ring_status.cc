@@ -147,6 +147,8 @@ Report status(const Store& store) {
     const Json& own = reports.by_node[node];
     has_just_died = has_just_died || (own.is_null() && member["reachable"] == true);
     member["reachable"] = !own.is_null();
+    // Its peers may not know yet that it has started again on an empty disk.
+    member["whole"] = !own.is_null() && is_whole(own);
     vitals.show(own.is_null() ? 0 : node, rows.emplace_back(row_of(member, own)), member);
     advice += advice_for(node, own);
   }

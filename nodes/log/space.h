@@ -70,6 +70,8 @@ class Space {
   // The same for the log, which cannot go on without a new segment.
   Update note_log_failure(Instant now);
   void note_appended(std::uint64_t bytes);
+  // A snapshot has replaced the state, which grew without a new segment. A measurement is due.
+  void note_new_state() { segments_.reset(); }
 
   // Work that needs these bytes, and may use the reserve for them.
   ClaimId claim(std::uint64_t bytes);

@@ -41,6 +41,7 @@ class SpaceKeeper {
 
   void note_failure() { space_->note_failure(world_.clock.now()); }
   void note_appended(std::uint64_t bytes) { space_->note_appended(bytes); }
+  void note_new_state() { space_->note_new_state(); }
   // See Space. After these, check() may be due.
   SpaceClaim claim(std::uint64_t bytes) { return {space_, space_->claim(bytes)}; }
   SpaceClaim wait() { return {space_, space_->wait()}; }

@@ -164,6 +164,7 @@ bool Group::replace_machine(Yield& yield) {
   // Without space, the next batch tries again.
   const Status done = machine_->supersede_former(yield);
   if (!done) snapshots_.keep_former(former);
+  log_.note_new_state();
   if (done || done.error().code == Errc::kNoSpace) return true;
   world_.tasks.halt("cannot replace the state by a snapshot: " + done.error().message());
   return false;

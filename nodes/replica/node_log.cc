@@ -123,6 +123,11 @@ void NodeLog::want_space() {
   to_sync_.set();
 }
 
+void NodeLog::note_new_state() {
+  keeper_.note_new_state();
+  to_sync_.set();
+}
+
 void NodeLog::wait_for_space(log::SpaceClaim& waiting) {
   if (!waiting) waiting = keeper_.wait();
   want_space();

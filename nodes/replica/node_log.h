@@ -62,6 +62,8 @@ class NodeLog {
   void carry(log::Log::Carried entries) { log_->carry(std::move(entries)); }
   // A write has found no space: gives up the reserve for it.
   void want_space();
+  // A leader's snapshot has replaced a state: the reserve must fit the new one.
+  void note_new_state();
   // The same for each failure of work without which the node cannot follow its log. The caller
   // keeps `waiting` until that work is done.
   void wait_for_space(log::SpaceClaim& waiting);

@@ -41,6 +41,14 @@ TEST_F(SpaceOfNode, FailureReleasesTheReserveUntilTheMarkIsFreeAgain) {
   EXPECT_FALSE(space_.is_full());
 }
 
+TEST_F(SpaceOfNode, NewStateIsMeasuredBeforeTheNextSegment) {
+  EXPECT_FALSE(space_.is_due(now_, 0, false));
+  space_.note_new_state();
+  EXPECT_TRUE(space_.is_due(now_, 0, false));
+  EXPECT_EQ(measure(50).take, 100U);
+  EXPECT_FALSE(space_.is_due(now_, 0, false));
+}
+
 TEST_F(SpaceOfNode, FailureWhileTheReserveIsTakenReleasesItAgain) {
   space_.note_log_failure(now_);
   EXPECT_EQ(space_.measure(facts(100)).take, 100U);

@@ -82,13 +82,18 @@ class SmallStore(SlippingStore):
         def changes():
             return {folder: os.stat(folder).st_mtime_ns for folder in self.path.glob("n?/**/log")}
 
+        before = changes()
+        self.await_uptime(1)
+        return before and changes() == before
+
+    def await_uptime(self, seconds):
+        """Until the nodes have run that much longer, by their own clocks."""
         def uptime():
             return max((one.get("uptime_seconds", 0)
                         for one in self.json("status")[1].get("members", [])), default=0)
 
-        before, begun = changes(), until(uptime)
-        until(lambda: uptime() > begun + 1)
-        return before and changes() == before
+        begun = until(uptime)
+        until(lambda: uptime() > begun + seconds)
 
     def await_serving(self, *numbers):
         until(lambda: all(self.is_ready(n) and not self.is_full(n) for n in numbers),

@@ -5,7 +5,6 @@ import contextlib
 import json
 import re
 import shutil
-import time
 import unittest
 
 from support import STORES, insist, main, until
@@ -107,7 +106,7 @@ class OnVolumes(unittest.TestCase):
             notes.touch()
         delete(store, store.keys[int(kept * (mib << 20) / store.size):], 1, 2)
         if notes:
-            time.sleep(15)  # longer than a member waits before it gives up
+            store.await_uptime(15)  # longer than a member waits before it gives up
             self.assertNotIn(GIVES_UP, store.nodes[3].log())
             notes.unlink()
         await_whole(store)

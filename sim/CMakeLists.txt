@@ -2,3 +2,5 @@ plumbline_room(plumbline_sim DEPS nodes_base nodes_trace nodes_world nodes_fiber
 add_subdirectory(stack)
 add_subdirectory(tripwire)
 add_subdirectory(rocksdb)
+add_subdirectory(supervisor)
+add_subdirectory(hosts)

@@ -19,7 +19,7 @@ namespace plumbline::sim {
 struct Machine;
 class SimListener;
 
-// The addresses of a connection that a socket has opened (scenarios/hosts). Otherwise zeros.
+// The addresses of a connection that a socket has opened (sim/hosts). Otherwise zeros.
 struct Route {
   std::int64_t source = 0;
   std::int64_t destination = 0;

@@ -11,7 +11,7 @@
 #include "scenarios/procedures/system.h"
 #include "scenarios/programs/child.h"
 #include "scenarios/programs/program_system.h"
-#include "scenarios/programs/supervisor/supervisor.h"
+#include "sim/supervisor/supervisor.h"
 #include "scenarios/servers/server_system.h"
 #include "scenarios/stores/controller/controller_system.h"
 #include "scenarios/stores/etcd/mvcc_system.h"

@@ -17,9 +17,9 @@
 #include "real/inputs/variables.h"
 #include "scenarios/programs/process_tree.h"
 #include "scenarios/programs/settle.h"
-#include "scenarios/programs/supervisor/environment.h"
-#include "scenarios/programs/supervisor/lines.h"
 #include "sim/simulated_code.h"
+#include "sim/supervisor/environment.h"
+#include "sim/supervisor/lines.h"
 
 namespace plumbline::programs {
 namespace {

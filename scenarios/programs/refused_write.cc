@@ -5,7 +5,7 @@
 #include "nodes/base/lower_case.h"
 #include "reports/text.h"
 #include "scenarios/programs/failure.h"
-#include "scenarios/programs/supervisor/lines.h"
+#include "sim/supervisor/lines.h"
 
 namespace plumbline::programs {
 namespace {

@@ -9,8 +9,8 @@
 #include "nodes/base/for_terminal.h"
 #include "nodes/base/hash.h"
 #include "real/inputs/variables.h"
-#include "scenarios/programs/supervisor/environment.h"
 #include "scenarios/run/checkout.h"
+#include "sim/supervisor/environment.h"
 
 namespace plumbline::programs {
 namespace {

@@ -14,7 +14,7 @@
 #include "scenarios/programs/named_variables.h"
 #include "scenarios/programs/process_tree.h"
 #include "scenarios/programs/setup.h"
-#include "scenarios/programs/supervisor/machine_probe.h"
+#include "sim/supervisor/machine_probe.h"
 
 namespace plumbline::programs {
 namespace {

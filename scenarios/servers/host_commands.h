@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "real/harness/server/commands.h"
-#include "scenarios/hosts/hosts.h"
+#include "sim/hosts/hosts.h"
 
 namespace plumbline::servers {
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "real/harness/server/server_file.h"
-#include "scenarios/hosts/hosts.h"
 #include "sim/disk_state.h"
+#include "sim/hosts/hosts.h"
 
 namespace plumbline::servers {
 

@@ -12,8 +12,8 @@
 #include "real/harness/server/server_file.h"
 #include "real/inputs/variables.h"
 #include "scenarios/programs/settle.h"
-#include "scenarios/programs/supervisor/environment.h"
 #include "scenarios/run/checkout.h"
+#include "sim/supervisor/environment.h"
 
 namespace plumbline::servers {
 namespace {

@@ -59,10 +59,10 @@ if(TARGET network_http2)
   plumbline_fuzzer(archive SOURCES archive.cc DEPS nodes_backup)
   plumbline_fuzzer(binlog SOURCES binlog.cc DEPS nodes_partition_client)
   plumbline_fuzzer(client_answer SOURCES client_answer.cc DEPS real_harness)
-  set(lines protocol.cc requests.cc services.cc checks.cc supervisor/lines.cc)
+  set(lines protocol.cc requests.cc services.cc checks.cc)
   list(TRANSFORM lines PREPEND ${CMAKE_SOURCE_DIR}/scenarios/programs/)
-  plumbline_fuzzer(node_line SOURCES node_line.cc ${lines} ../../reports/json_fields.cc
-    ../../reports/text.cc)
+  plumbline_fuzzer(node_line SOURCES node_line.cc ${lines} ../../sim/supervisor/lines.cc
+    ../../reports/json_fields.cc ../../reports/text.cc)
   target_link_libraries(fuzz_node_line PRIVATE nodes_base nodes_json plumbline_checker fmt::fmt)
   plumbline_fuzzer(identity SOURCES identity.cc DEPS nodes_directory)
   plumbline_fuzzer(rest SOURCES rest.cc DEPS nodes_etcd nodes_gateway)

@@ -7,7 +7,7 @@
 #include "scenarios/programs/checks.h"
 #include "scenarios/programs/requests.h"
 #include "scenarios/programs/services.h"
-#include "scenarios/programs/supervisor/lines.h"
+#include "sim/supervisor/lines.h"
 
 namespace plumbline::programs {
 namespace {

@@ -13,6 +13,8 @@ import tree
 
 ALLOWED = f"{tree.HERE}/banned_calls_allowed.txt"
 SIMULATED = ("nodes", "network", "sim")
+# It is a process of its own, whose job is to make system calls.
+SUPERVISOR = "sim/supervisor"
 CORES = ("nodes/raft", "nodes/etcd/mvcc", "nodes/service/lease", "nodes/service/watch",
          "nodes/partition/two_phase", "nodes/ring/hash_ring")
 # Variables, not functions: what follows the name is no list of parameters.
@@ -37,6 +39,8 @@ class Ban:
 
 
 def ban(name, where, pattern, instead, but_not=()):
+    if where is SIMULATED:
+        but_not += (SUPERVISOR,)
     return Ban(name, where, re.compile(pattern), instead, but_not)
 
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "reports/text.h"
-#include "scenarios/programs/supervisor/lines.h"
 #include "scenarios/run/identity.h"
+#include "sim/supervisor/lines.h"
 
 namespace plumbline::programs {
 namespace {

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "nodes/fiber/sync.h"
+#include "sim/hosts/part.h"
+#include "sim/stream_port.h"
+#include "sim/supervisor/socket_notes.h"
+
+namespace plumbline::hosts {
+
+// Joins one socket to a simulated stream, and adds the timers by which TCP finds a dead peer.
+class TcpConnection {
+ public:
+  // `on_end` is called at most once, perhaps in a task of this object.
+  TcpConnection(Link& link, std::uint64_t id, std::function<void()> on_end);
+  ~TcpConnection();
+  TcpConnection(const TcpConnection&) = delete;
+  TcpConnection& operator=(const TcpConnection&) = delete;
+
+  // An empty `node` stands for an address that no node has.
+  void connect(NodeId node, sim::Route route);
+  void adopt(std::unique_ptr<Stream> stream);
+  void take(const Note& note);
+
+ private:
+  using Verb = programs::supervisor::SocketVerb;
+
+  void read(Yield& yield);
+  void write(Yield& yield);
+  void finish_reading();
+  void on_break();
+  void expect_acknowledgement();
+  void retransmit(Duration waited, Duration pause);
+  void keep_alive(std::int64_t unanswered);
+  bool probe();
+  void set_timer(TimerId& timer, Duration delay, UniqueFunction<void()> call);
+  void send(Verb verb, std::int64_t a = 0, std::string bytes = {});
+  void fail(int error);
+  void end();
+  sim::SimStream& stream() const { return static_cast<sim::SimStream&>(*stream_); }
+
+  Link& link_;
+  Tasks& tasks_;
+  std::uint64_t id_;
+  std::function<void()> on_end_;
+  std::unique_ptr<Stream> stream_;
+  TaskId connector_, reader_, writer_;
+
+  std::uint64_t received_ = 0;
+  std::uint64_t taken_ = 0;  // by the socket
+  fiber::Event has_room_;
+  bool has_read_all_ = false;
+  std::string outbox_;
+  fiber::Event has_output_;
+  bool must_finish_ = false;
+  bool has_written_all_ = false;
+
+  TimerId retransmission_, keepalive_;
+  Instant last_arrival_;
+  Duration keepalive_idle_, keepalive_interval_, user_timeout_;
+  std::int64_t probes_max_ = 0;
+};
+
+}  // namespace plumbline::hosts

@@ -1,0 +1,133 @@
+#include "sim/supervisor/lines.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "nodes/base/assert.h"
+#include "nodes/base/parse_number.h"
+#include "nodes/base/percent.h"
+#include "nodes/base/quote_json.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+constexpr std::size_t kUnfinishedBytesMax = 200;
+
+// Removes a name or a value from the front of `text`, and the delimiter that follows it.
+std::string_view take_json(std::string_view& text) {
+  std::size_t end = 0;
+  bool in_string = false;
+  for (int depth = 0;; ++end) {
+    PLUMB_ASSERT(end < text.size());
+    const char c = text[end];
+    if (c == '\\') ++end;
+    if (c == '"') in_string = !in_string;
+    if (in_string) continue;
+    if (depth == 0 && (c == ':' || c == ',' || c == '}')) break;
+    depth += (c == '{' || c == '[') - (c == '}' || c == ']');
+  }
+  std::string_view taken = text.substr(0, end);
+  text.remove_prefix(text[end] == '}' ? text.size() : end + 1);
+  while (taken.starts_with(' ')) taken.remove_prefix(1);
+  while (taken.ends_with(' ')) taken.remove_suffix(1);
+  return taken;
+}
+
+// A path need not be UTF-8, so it has percent coding.
+std::string inputs_member(const std::vector<std::string>& paths) {
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '%'; };
+  std::string list;
+  for (const std::string& path : paths)
+    list += (list.empty() ? "" : ",") + quote_json(encode_percent_except(path, is_plain));
+  return list.empty() ? "" : R"(,"inputs":[)" + list + "]";
+}
+
+}  // namespace
+
+Stopped cannot_trace(const std::string& reason) {
+  return {"cannot-trace",
+          "cannot trace the program: " + reason +
+              "; run it on x86-64 Linux with ptrace and seccomp allowed, or let the "
+              "node speak the lockstep protocol, which needs no tracing"};
+}
+
+Stopped killed_from_outside(int signal) {
+  return {"killed", fmt::format("signal {} came from outside the run, perhaps for lack of memory; "
+                                "run it again, with fewer --jobs",
+                                signal)};
+}
+
+Stopped refused(const std::string& what, const std::string& advice) {
+  return {"refused", "the program called " + what + ", which is not simulated; " + advice};
+}
+
+Step parse_step(std::string_view line) {
+  Step step;
+  std::string members;
+  bool has_body = false;
+  line.remove_prefix(line.find('{') + 1);
+  while (!line.empty()) {
+    const std::string_view name = take_json(line);
+    const std::string_view value = take_json(line);
+    if (name == R"("now_ns")") {
+      step.now_ns = parse_number<std::int64_t>(value).value();
+    } else if (name == R"("wall_ns")") {
+      step.wall_ns = parse_number<std::int64_t>(value).value();
+    } else if (name == R"("seed")") {
+      step.seed = parse_number<std::uint64_t>(value).value();
+    } else if (name == R"("start")") {
+      step.start = parse_number<std::uint64_t>(value).value();
+    } else if (name == R"("timed")") {
+      step.is_timed = value == "true";
+    } else if (name != R"("lockstep")") {
+      members += fmt::format("{}{}:{}", members.empty() ? "" : ",", name, value);
+    }
+    if (name == R"("dest")") step.dest = value;
+    if (name == R"("body")") has_body = true;
+  }
+  if (has_body) step.message = "{" + members + "}\n";
+  return step;
+}
+
+std::string done_line(std::optional<std::int64_t> wake_ns, std::string_view unfinished,
+                      const std::vector<std::string>& inputs) {
+  // The mark tells this line from one that the program has written itself.
+  std::string line = R"({"done":true,"supervised":true)";
+  if (wake_ns) line += fmt::format(R"(,"wake_ns":{})", *wake_ns);
+  if (!unfinished.empty()) {
+    line += R"(,"unfinished":)" + quote_json(unfinished.substr(0, kUnfinishedBytesMax));
+  }
+  return line + inputs_member(inputs) + "}\n";
+}
+
+std::string stopped_line(const Stopped& stopped, const std::vector<std::string>& inputs) {
+  return fmt::format(R"({{"stopped":"{}","text":{}{}}})", stopped.kind, quote_json(stopped.text),
+                     inputs_member(inputs)) +
+         "\n";
+}
+
+std::optional<Step> read_step(std::string& buffer) {
+  std::size_t end = buffer.find('\n');
+  while (end == std::string::npos) {
+    char piece[1 << 16];
+    const ssize_t size = TEMP_FAILURE_RETRY(::read(STDIN_FILENO, piece, sizeof piece));
+    if (size <= 0) return std::nullopt;
+    buffer.append(piece, size);
+    end = buffer.find('\n', buffer.size() - size);
+  }
+  Step step = parse_step(std::string_view(buffer).substr(0, end));
+  buffer.erase(0, end + 1);
+  return step;
+}
+
+void write_all(int descriptor, std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t size = TEMP_FAILURE_RETRY(::write(descriptor, bytes.data(), bytes.size()));
+    if (size < 0) return;  // the reader has gone, and stdin ends as well
+    bytes.remove_prefix(size);
+  }
+}
+
+}  // namespace plumbline::programs::supervisor

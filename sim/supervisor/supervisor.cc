@@ -1,0 +1,65 @@
+#include "sim/supervisor/supervisor.h"
+
+#include <unistd.h>
+
+#include <optional>
+#include <utility>
+
+#include "sim/supervisor/host_protocol.h"
+#include "sim/supervisor/lines.h"
+#ifdef PLUMBLINE_TRACING
+#include "sim/supervisor/traced/host.h"
+#include "sim/supervisor/traced/program.h"
+#endif
+
+namespace plumbline::programs {
+
+int supervise([[maybe_unused]] const std::vector<std::string>& command,
+              [[maybe_unused]] std::chrono::milliseconds hang_after) {
+  using namespace supervisor;
+  std::string buffer;
+  try {
+    std::optional<Step> step = read_step(buffer);
+    if (!step) return 0;
+#ifdef PLUMBLINE_TRACING
+    Children children(hang_after);
+    Program program(command, *step, children);
+    for (; step; step = read_step(buffer)) {
+      try {
+        program.run(*step);
+      } catch (const Stopped& stopped) {
+        write_all(STDOUT_FILENO, stopped_line(stopped, program.new_inputs));
+        return 1;
+      }
+      write_all(STDOUT_FILENO,
+                done_line(program.next_deadline(), program.streams.standard.at(0).unfinished(),
+                          std::exchange(program.new_inputs, {})));
+    }
+    return 0;
+#else
+    throw cannot_trace("this build is not for x86-64, or lacks libseccomp");
+#endif
+  } catch (const Stopped& stopped) {
+    write_all(STDOUT_FILENO, stopped_line(stopped));
+    return 1;
+  }
+}
+
+int supervise_hosts() {
+  using namespace supervisor;
+  const std::vector<Note> first = receive_notes(STDIN_FILENO);
+  if (first.empty()) return 0;
+#ifdef PLUMBLINE_TRACING
+  return serve_hosts(first.front());
+#else
+  send_notes(
+      STDIN_FILENO,
+      {process_note(
+          ProcessVerb::kStopped,
+          {.text = "cannot-trace",
+           .bytes = "this build is not for x86-64, or lacks libseccomp; use `plumbline real`"})});
+  return 1;
+#endif
+}
+
+}  // namespace plumbline::programs

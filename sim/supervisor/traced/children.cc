@@ -1,0 +1,121 @@
+#include "sim/supervisor/traced/children.h"
+
+#include <fmt/format.h>
+#include <sys/prctl.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+
+#include <cerrno>
+#include <csignal>
+#include <ctime>
+#include <fstream>
+#include <string>
+
+#include "nodes/base/assert.h"
+#include "sim/supervisor/lines.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+volatile std::sig_atomic_t is_check_due = 0;
+
+std::chrono::nanoseconds cpu_time_of(pid_t process) {
+  clockid_t clock = 0;
+  timespec time{};
+  if (::clock_getcpuclockid(process, &clock) == 0) ::clock_gettime(clock, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
+void pin_to_core(pid_t thread, int core) {
+  cpu_set_t cores{};
+  CPU_SET(core, &cores);
+  ::sched_setaffinity(thread, sizeof cores, &cores);
+}
+
+}  // namespace
+
+Children::Children(std::chrono::milliseconds hang_after, unsigned steps_on_one_core)
+    : hang_after_(hang_after), steps_on_one_core_(steps_on_one_core) {
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  ::sched_getaffinity(0, sizeof allowed_cores_, &allowed_cores_);
+  std::signal(SIGCHLD, SIG_DFL);
+  struct sigaction action {};  // without SA_RESTART, so that it interrupts waitpid
+  action.sa_handler = [](int) { is_check_due = 1; };
+  ::sigaction(SIGALRM, &action, nullptr);
+  ::sigprocmask(SIG_SETMASK, &action.sa_mask, nullptr);
+  const itimerval ten_per_second{{0, 100'000}, {0, 100'000}};
+  ::setitimer(ITIMER_REAL, &ten_per_second, nullptr);
+}
+
+Children::~Children() {
+  const itimerval off{};
+  ::setitimer(ITIMER_REAL, &off, nullptr);
+  for (const pid_t process : processes_) ::kill(process, SIGKILL);
+  // A child that was being born is known only by its first stop.
+  for (const auto& [thread, status] : early_) {
+    if (WIFSTOPPED(status)) ::kill(thread, SIGKILL);
+  }
+  int status = 0;
+  for (pid_t thread = 0; (thread = ::waitpid(-1, &status, __WALL)) > 0;) {
+    if (WIFSTOPPED(status)) ::kill(thread, SIGKILL);
+  }
+}
+
+void Children::begin_step() {
+  cpu_time_before_.reset();
+  if (steps_ % steps_on_one_core_ != 0) return;
+  core_ = ::sched_getcpu();
+  pin_to_core(0, core_);
+}
+
+void Children::end_step() {
+  if (++steps_ % steps_on_one_core_ == 0)
+    ::sched_setaffinity(0, sizeof allowed_cores_, &allowed_cores_);
+}
+
+void Children::move_to_own_core(pid_t thread, int& core) const {
+  if (core != core_) pin_to_core(thread, core = core_);
+}
+
+int Children::kill(pid_t process) {
+  if (processes_.erase(process) != 0) ::kill(process, SIGKILL);
+  return wait(process);
+}
+
+int Children::wait(pid_t thread) {
+  // The end of a process is reported only after those of all its threads, so this takes any status.
+  while (!early_.contains(thread)) {
+    if (is_check_due != 0) check_cpu_time(thread);
+    int status = 0;
+    const pid_t found = ::waitpid(-1, &status, __WALL);
+    PLUMB_ASSERT(found > 0 || errno == EINTR);
+    if (found < 0) continue;
+    early_[found] = status;
+    if (WIFSTOPPED(status) || processes_.erase(found) == 0) continue;
+    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL) throw killed_from_outside(SIGKILL);
+  }
+  return early_.extract(thread).mapped();
+}
+
+int Children::wait_for_birth(pid_t thread) {
+  // The end of an orphan is reported twice, and the kernel may have reused its number since.
+  if (early_.contains(thread) && !WIFSTOPPED(early_.at(thread))) forget(thread);
+  return wait(thread);
+}
+
+void Children::check_cpu_time(pid_t thread) {
+  is_check_due = 0;
+  std::chrono::nanoseconds used = cpu_time_of(0);
+  for (const pid_t process : processes_) used += cpu_time_of(process);
+  if (!cpu_time_before_) cpu_time_before_ = used;
+  if (used - *cpu_time_before_ < hang_after_) return;
+  std::string name;
+  std::getline(std::ifstream(fmt::format("/proc/{}/comm", thread)), name);
+  throw Stopped{
+      "hang", fmt::format("the program used {} ms of CPU time without waiting, last in its thread "
+                          "\"{}\"; look for an endless loop. Only one thread runs at a time, so a "
+                          "loop that waits for another thread must sleep, yield or block",
+                          hang_after_.count(), name)};
+}
+
+}  // namespace plumbline::programs::supervisor

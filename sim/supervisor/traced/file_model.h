@@ -1,0 +1,48 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "sim/supervisor/traced/mirror.h"
+
+// The files of a host. They are real files in memory, so the kernel does reads, mappings and locks.
+// The handle functions work like those of calls.h.
+namespace plumbline::programs::supervisor {
+
+std::unique_ptr<Model> make_file_model(Host& host);
+
+// Where a call has a path: the indexes of two arguments. With `path` alone it begins in the working
+// directory, and `folder` alone is a descriptor of the file.
+struct PathArgument {
+  int folder = -1;
+  int path = -1;
+  bool follows_link = true;
+};
+// The path under which the supervisor finds the same file.
+std::string locate(const Program& program, const Thread& thread, const Call& call,
+                   const PathArgument& where);
+RealFile find_file(const Program& program, const Thread& thread, const Call& call,
+                   const PathArgument& where);
+
+// name_calls.cc: creates, renames and removes files.
+bool handle_name_call(Mirror& mirror, Thread& thread, const Call& call);
+
+// content_calls.cc: writes, sizes and syncs.
+bool handle_content_call(Mirror& mirror, Thread& thread, const Call& call);
+
+// attribute_calls.cc: changes of modes, owners, times and flags.
+bool handle_attribute_call(Mirror& mirror, Thread& thread, const Call& call);
+
+// stat_calls.cc: stat and statfs, without the numbers that differ between runs.
+struct ShownNumbers {
+  explicit ShownNumbers(const Host& host);
+
+  std::map<dev_t, dev_t> devices;
+  dev_t last_virtual_device = 0;  // up to this one, real times say nothing about contents
+  std::map<std::pair<dev_t, ino_t>, ino_t> inodes;
+};
+bool handle_stat_call(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call);
+
+}  // namespace plumbline::programs::supervisor

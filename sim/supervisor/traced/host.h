@@ -1,0 +1,51 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/supervisor/host_protocol.h"
+#include "sim/supervisor/traced/program.h"
+
+namespace plumbline::programs::supervisor {
+
+// The supervisor's half of one topic, for one incarnation of a host. From its construction to its
+// destruction, each call finds the supervisor in the host's own namespaces for mounts, network and
+// IPC. A mount below kHostsFolder reaches all hosts, and outlives this one.
+class Model {
+ public:
+  virtual ~Model() = default;
+  // Like the functions of calls.h, and before them.
+  virtual bool handle(Thread& thread, const Call& call) = 0;
+  // At the start of a step, when the clocks are set.
+  virtual void take(const Note& note) = 0;
+  // When no thread can run. If this wakes one, the step may go on and call it again.
+  virtual void settle() {}
+  virtual std::optional<Nanos> next_deadline() const { return std::nullopt; }
+  // Before the host's processes are killed. Its notes still arrive.
+  virtual void shut_down() {}
+};
+
+// One incarnation of a simulated node. All its commands run in one Program.
+struct Host {
+  bool is_server() const { return node >= 1 && node <= servers; }
+  std::string name() const { return is_server() ? "n" + std::to_string(node) : "clients"; }
+
+  std::int64_t node;
+  std::int64_t servers;
+  std::vector<std::string> host_folders;
+  Program& program;
+  std::uint64_t seed;
+  std::vector<Note> notes = {};                     // for the simulator, at the end of the step
+  std::vector<std::unique_ptr<Model>> models = {};  // in the order of Note::Topic
+  bool has_signalfd = false;                        // which only its own process can poll
+};
+
+// hosts_loop.cc: answers `open` and each later step. Returns the exit status.
+int serve_hosts(const Note& open);
+
+// process_model.cc: commands.
+std::unique_ptr<Model> make_process_model(Host& host);
+
+}  // namespace plumbline::programs::supervisor

@@ -1,0 +1,91 @@
+#include "sim/supervisor/traced/inputs.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "sim/supervisor/traced/calls.h"
+#include "sim/supervisor/traced/host.h"
+#include "sim/supervisor/traced/linux_numbers.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+enum class PathUse { kAsks, kOpens, kExecutes };
+
+struct CallWithPath {
+  long number;
+  int index;  // of the path; at 1, a folder precedes it
+  PathUse use;
+};
+
+constexpr CallWithPath kCallsWithPath[] = {
+    {SYS_open, 0, PathUse::kOpens},      {SYS_openat, 1, PathUse::kOpens},
+    {SYS_execve, 0, PathUse::kExecutes}, {SYS_execveat, 1, PathUse::kExecutes},
+    {SYS_stat, 0, PathUse::kAsks},       {SYS_lstat, 0, PathUse::kAsks},
+    {SYS_newfstatat, 1, PathUse::kAsks}, {SYS_statx, 1, PathUse::kAsks},
+    {SYS_access, 0, PathUse::kAsks},     {SYS_faccessat, 1, PathUse::kAsks},
+    {kFaccessat2, 1, PathUse::kAsks},    {SYS_readlink, 0, PathUse::kAsks},
+    {SYS_readlinkat, 1, PathUse::kAsks}};
+
+bool is_below(const std::string& path, const std::string& folder) {
+  return path.starts_with(folder) && (path.size() == folder.size() || path[folder.size()] == '/');
+}
+
+// Otherwise the supervisor or the run itself makes what is there.
+bool is_of_machine(const Program& program, const std::string& path) {
+  if (path.starts_with("/dev/shm/") || path.starts_with("/run/media/")) return true;
+  if (is_below(path, "/proc") || is_below(path, "/sys") || is_below(path, "/dev")) return false;
+  return program.host == nullptr ||
+         (!is_below(path, "/run") && std::ranges::count(kNameFiles, path) == 0);
+}
+
+void add_input(Program& program, const std::string& path) {
+  if (program.known_inputs.insert(path).second) program.new_inputs.push_back(path);
+}
+
+// A ".." stays, because it may follow a symbolic link.
+std::string without_idle_parts(std::string path) {
+  path += '/';
+  for (const std::string_view part : {"/./", "//"}) {
+    for (std::size_t at = 0; (at = path.find(part, at)) != std::string::npos;)
+      path.erase(at, part.size() - 1);
+  }
+  if (path.size() > 1) path.pop_back();
+  return path;
+}
+
+}  // namespace
+
+bool note_path_of_call(Program& program, const Thread& thread, const Call& call) {
+  const auto* const row = std::ranges::find(kCallsWithPath, call.number, &CallWithPath::number);
+  if (row == std::end(kCallsWithPath) || call.args[row->index] == 0) return false;
+  const Word flags = row->use == PathUse::kOpens ? call.args[row->index + 1] : 0;
+  if (flags & (O_WRONLY | O_TRUNC)) return false;
+  const std::string given = thread.read_text(call.args[row->index]);
+  if (given.empty()) return false;
+  const std::string path = without_idle_parts(
+      absolute_path(thread, row->index == 0 ? AT_FDCWD : call.int_arg(0), given));
+  if (!path.starts_with('/') || !is_of_machine(program, path)) return false;
+  struct stat file {};
+  const bool is_used = row->use != PathUse::kAsks && ::stat(path.c_str(), &file) == 0;
+  const bool may_list = is_used && S_ISDIR(file.st_mode) && (flags & O_PATH) == 0;
+  add_input(program, may_list && path != "/" ? path + "/" : path);
+  const auto has_path = [&](const std::string& folder) { return is_below(path, folder); };
+  const bool is_on_disk =
+      program.host != nullptr && std::ranges::any_of(program.host->host_folders, has_path);
+  return !is_used && !is_on_disk && (flags & O_CREAT) == 0;
+}
+
+void note_executable(Program& program, const Thread& thread) {
+  std::error_code error;
+  const std::string path =
+      std::filesystem::read_symlink(fmt::format("/proc/{}/exe", thread.tid()), error);
+  if (!error && is_of_machine(program, path)) add_input(program, path);
+}
+
+}  // namespace plumbline::programs::supervisor

@@ -1,0 +1,105 @@
+#include "sim/supervisor/traced/launch.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/personality.h>
+#include <sys/prctl.h>
+#include <sys/ptrace.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+
+#include "real/descriptors/close_from.h"
+#include "sim/supervisor/lines.h"
+#include "sim/supervisor/traced/filter.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+// Any other exit status of the child before its exec is the errno of that exec.
+constexpr int kFilterFailed = 255;
+
+void set_soft_limit(int resource, rlim_t value) {
+  rlimit limit{};
+  ::getrlimit(resource, &limit);
+  limit.rlim_cur = std::min(value, limit.rlim_max);
+  ::setrlimit(resource, &limit);
+}
+
+std::vector<char*> pointers_to(const std::vector<std::string>& words) {
+  std::vector<char*> pointers;
+  for (const std::string& word : words) pointers.push_back(const_cast<char*>(word.c_str()));
+  pointers.push_back(nullptr);
+  return pointers;
+}
+
+// Resets what the program would otherwise inherit from the shell that started the simulator.
+[[noreturn]] void become_program(const Invocation& invocation, const std::array<int, 3>& streams,
+                                 bool is_on_host) {
+  ::personality(ADDR_NO_RANDOMIZE);  // probe_machine() reports if this fails
+  for (int i = 0; i < 3; ++i) ::dup2(streams[i], i);
+  if (invocation.logs_stdout) ::dup2(STDERR_FILENO, STDOUT_FILENO);
+  real::close_from(3);
+  if (is_on_host && ::chdir(invocation.folder.c_str()) != 0) ::_exit(errno);
+  ::setsid();  // no signals from the terminal
+  for (int signal = 1; signal < NSIG; ++signal) std::signal(signal, SIG_DFL);
+  set_soft_limit(RLIMIT_STACK, 8 << 20);  // decides the addresses of all mappings
+  set_soft_limit(RLIMIT_NOFILE, 1024);
+  set_soft_limit(RLIMIT_AS, RLIM_INFINITY);
+  set_soft_limit(RLIMIT_CORE, 0);
+  std::vector<char*> variables = pointers_to(invocation.environment);
+  const std::vector<char*> words = pointers_to(invocation.words);
+  environ = variables.data();  // for its PATH
+  // An allocator may read the clock, so nothing allocates after rdtsc is turned off.
+  if (!install_filter(is_on_host) || ::prctl(PR_SET_TSC, PR_TSC_SIGSEGV) != 0)
+    ::_exit(kFilterFailed);
+  ::execvpe(words[0], words.data(), variables.data());
+  ::_exit(errno);
+}
+
+Stopped cannot_start(const std::string& program, int error) {
+  const char* advice = error == ENOENT   ? "; check the path, and the interpreter in its #! line"
+                       : error == EACCES ? "; make the file executable with chmod +x"
+                                         : "";
+  return {"cannot-start",
+          fmt::format("cannot start {}: {}{}", program, std::strerror(error), advice)};
+}
+
+}  // namespace
+
+Tracee launch(const Invocation& invocation, const std::array<int, 3>& streams, Children& children,
+              bool is_on_host) {
+  int gate[2] = {};
+  const pid_t child = ::pipe(gate) == 0 ? ::fork() : -1;
+  if (child < 0) throw cannot_start(invocation.words.at(0), errno);
+  if (child == 0) {
+    // If the supervisor dies before it traces the child, the pipe ends without a byte.
+    ::close(gate[1]);
+    if (char byte = 0; ::read(gate[0], &byte, 1) != 1) ::_exit(1);
+    become_program(invocation, streams, is_on_host);
+  }
+  children.add(child);
+  constexpr long kOptions = PTRACE_O_EXITKILL | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACEEXEC |
+                            PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK;
+  if (::ptrace(PTRACE_SEIZE, child, 0, kOptions) != 0) {
+    throw cannot_trace(fmt::format("ptrace: {}", std::strerror(errno)));
+  }
+  ::ptrace(PTRACE_INTERRUPT, child, 0, 0);
+  int status = children.wait_for_birth(child);
+  write_all(gate[1], "!");
+  for (const int end : gate) ::close(end);
+  Tracee tracee(children, child);
+  while (WIFSTOPPED(status) && status >> 16 != PTRACE_EVENT_EXEC) status = tracee.run();
+  if (WIFSTOPPED(status)) return tracee;
+  if (WIFSIGNALED(status) || WEXITSTATUS(status) == kFilterFailed) {
+    throw cannot_trace("the kernel refuses the seccomp filter or the trap for rdtsc");
+  }
+  throw cannot_start(invocation.words.at(0), WEXITSTATUS(status));
+}
+
+}  // namespace plumbline::programs::supervisor

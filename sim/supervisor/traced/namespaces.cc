@@ -1,0 +1,221 @@
+#include "sim/supervisor/traced/namespaces.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <set>
+
+#include "sim/supervisor/host_protocol.h"
+#include "sim/supervisor/lines.h"
+#include "sim/supervisor/machine_probe.h"
+#include "sim/supervisor/traced/linux_numbers.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int kOfHost = CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC;
+// Of mount_setattr; older headers lack these names.
+constexpr int kRecursive = 0x8000;
+constexpr std::uint64_t kReadOnly = 1;
+constexpr std::uint64_t kNoDevices = 4;
+
+void require(bool has_worked, const std::string& what) {
+  if (has_worked) return;
+  throw Stopped{"cannot-trace", fmt::format("cannot {} for simulated hosts: {}; {}", what,
+                                            std::strerror(errno), remedy_for_namespaces())};
+}
+
+bool write_file(const fs::path& path, const std::string& text) {
+  return (std::ofstream(path) << text << std::flush).good();
+}
+
+bool change_mounts(const fs::path& path, std::uint64_t set, std::uint64_t clear, int flags = 0) {
+  const std::uint64_t attributes[] = {set, clear, MS_PRIVATE, 0};
+  return ::syscall(kMountSetattr, AT_FDCWD, path.c_str(), flags, attributes, sizeof attributes) ==
+         0;
+}
+
+bool bind_mount(const fs::path& from, const fs::path& to) {
+  return ::mount(from.c_str(), to.c_str(), nullptr, MS_BIND | MS_REC, nullptr) == 0;
+}
+
+// Mounts an empty folder. Relative paths then lead to what it hides.
+void cover(const std::string& folder, const std::string& mode) {
+  const std::string options = "size=4g,nr_inodes=1m,mode=" + mode;
+  require(::chdir(folder.c_str()) == 0 &&
+              ::mount("tmpfs", folder.c_str(), "tmpfs", 0, options.c_str()) == 0,
+          "mount " + folder);
+}
+
+std::set<fs::path> hidden_names() {
+  std::set<fs::path> names;
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(".", error))
+    names.insert(entry.path().filename());
+  return names;
+}
+
+// Shows a hidden file or folder again, unless it has gone meanwhile.
+void uncover(const fs::path& folder, const fs::path& name) {
+  std::error_code error;
+  if (fs::is_symlink(name, error)) return fs::copy_symlink(name, folder / name, error);
+  if (fs::is_socket(name, error) || fs::is_fifo(name, error)) return;
+  fs::is_directory(name, error) ? fs::create_directory(folder / name, error)
+                                : write_file(folder / name, "");
+  bind_mount(name, folder / name);
+}
+
+void mount_devices() {
+  cover("/dev", "755");
+  for (const std::string name : {"null", "zero", "full", "random", "urandom", "tty"}) {
+    uncover("/dev", name);
+    change_mounts("/dev/" + name, 0, kNoDevices);
+  }
+  fs::create_directory("/dev/shm");
+  bind_mount("shm", "/dev/shm");
+  fs::create_symlink("/proc/self/fd", "/dev/fd");
+  for (int i = 0; const char* name : {"/dev/stdin", "/dev/stdout", "/dev/stderr"})
+    fs::create_symlink(fmt::format("/proc/self/fd/{}", i++), name);
+}
+
+// A process may change its own files in /proc, but not the settings of the kernel.
+void mount_kernel_files() {
+  require(change_mounts("/proc", 0, kReadOnly), "mount /proc");
+  for (const std::string name : {"sys", "sysrq-trigger", "irq", "bus", "fs", "acpi", "scsi"}) {
+    const std::string path = "/proc/" + name;
+    require(!fs::exists(path) || (bind_mount(path, path) && change_mounts(path, kReadOnly, 0)),
+            "protect " + path);
+  }
+  cover("/sys", "755");
+  fs::create_directories("/sys/devices/system/cpu/cpu0");
+}
+
+// Packages expect their folders in /run, such as /run/postgresql.
+void mount_run(std::int64_t servers) {
+  cover("/run", "755");
+  for (std::error_code error; const fs::path& name : hidden_names()) {
+    if (fs::is_symlink(name, error) || name == "media") uncover("/run", name);
+    if (fs::is_directory(name, error)) fs::create_directory("/run" / name, error);
+  }
+  fs::create_directory(kHostsFolder);
+  cover(kHostsFolder, "755");
+  require(::mount("", kHostsFolder, nullptr, MS_SHARED, nullptr) == 0, "share a mount");
+  for (std::int64_t node = 1; node <= servers; ++node) {
+    fs::create_directory(folder_of_host(node));
+    cover(folder_of_host(node), "755");
+    fs::create_directory(folder_of_host(node) + "/data");
+  }
+}
+
+// The folder becomes writable and keeps its files, among which may be the script or the server.
+void mount_temporary(const std::string& folder) {
+  if (!fs::is_directory(fs::symlink_status(folder))) return;
+  const std::string own = kHostsFolder + ("/.changes" + folder);
+  for (const char* part : {"/upper", "/work"}) fs::create_directories(own + part);
+  fs::permissions(own + "/upper", fs::perms::all | fs::perms::sticky_bit);
+  const std::string options =
+      fmt::format("lowerdir={0},upperdir={1}/upper,workdir={1}/work,userxattr", folder, own);
+  if (::mount("overlay", folder.c_str(), "overlay", 0, options.c_str()) == 0) return;
+  // Linux refuses an overlay of a folder that has mounts. Its old files then stay read-only.
+  cover(folder, "1777");
+  for (const fs::path& name : hidden_names()) uncover(folder, name);
+}
+
+// `su` needs an entry for its user, and only the real root could read the machine's.
+std::string accounts_without_passwords() {
+  std::string text;
+  std::ifstream users("/etc/passwd");
+  for (std::string line; std::getline(users, line);)
+    text += line.substr(0, line.find(':')) + ":*:::::::\n";
+  return text;
+}
+
+void mount_names(std::int64_t servers) {
+  std::string hosts = "127.0.0.1 localhost\n192.0.2.254 clients\n";
+  for (std::int64_t node = 1; node <= servers; ++node)
+    hosts += fmt::format("192.0.2.{0} n{0}\n", node);
+  const std::string texts[] = {hosts, "passwd: files\ngroup: files\nhosts: files\n", "",
+                               accounts_without_passwords()};
+  for (int i = 0; const std::string path : kNameFiles) {
+    const std::string own = fmt::format("{}/.names{}", kHostsFolder, i);
+    require(write_file(own, texts[i++]) && (!fs::exists(path) || bind_mount(own, path)),
+            "mount " + path);
+  }
+}
+
+Descriptor hold(const char* path) {
+  const int file = ::open(path, O_RDONLY | O_CLOEXEC);
+  require(file >= 0, std::string("open ") + path);
+  return Descriptor(file);
+}
+
+}  // namespace
+
+bool enter_user_namespace() {
+  const std::string user = fmt::format("0 {} 1", ::geteuid()),
+                    group = fmt::format("0 {} 1", ::getegid());
+  return ::unshare(CLONE_NEWUSER | kOfHost) == 0 && write_file("/proc/self/setgroups", "deny") &&
+         write_file("/proc/self/uid_map", user) && write_file("/proc/self/gid_map", group) &&
+         change_mounts("/", kReadOnly | kNoDevices, 0, kRecursive);
+}
+
+void leave_machine(std::int64_t servers) {
+  require(enter_user_namespace(), "create a user namespace");
+  ::umask(022);
+  // Servers size their tables by this limit.
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  files.rlim_cur = files.rlim_max = std::min<rlim_t>(files.rlim_max, 16'384);
+  ::setrlimit(RLIMIT_NOFILE, &files);
+  mount_devices();
+  mount_kernel_files();
+  mount_run(servers);
+  for (const char* folder : {"/tmp", "/var/tmp"}) mount_temporary(folder);
+  mount_names(servers);
+}
+
+void show_checkout(const real::FolderView& view) {
+  std::error_code ignored;
+  if (!view.moves() || fs::equivalent(view.real, view.shown, ignored)) return;
+  // This works only in the folders that belong to the run, such as /tmp, and keeps them writable.
+  fs::create_directories(view.shown, ignored);
+  require(real::mount_view(view), "mount " + view.shown);
+}
+
+Namespaces::Namespaces()
+    : namespaces_{hold("/proc/self/ns/mnt"), hold("/proc/self/ns/net"), hold("/proc/self/ns/ipc")},
+      root_(hold("/")) {}
+
+void Namespaces::enter() const {
+  for (const Descriptor& file : namespaces_)
+    require(::setns(file.get(), 0) == 0, "enter a namespace");
+}
+
+void Namespaces::enter_new_host() const {
+  enter();
+  require(::unshare(kOfHost) == 0, "create namespaces");
+  // Shared memory has only files. A folder there may have the script or the server.
+  cover("/dev/shm", "1777");
+  for (std::error_code error; const fs::path& name : hidden_names()) {
+    if (fs::is_directory(name, error)) uncover("/dev/shm", name);
+  }
+}
+
+std::string Namespaces::root() const {
+  return fmt::format("/proc/{}/fd/{}", ::getpid(), root_.get());
+}
+
+}  // namespace plumbline::programs::supervisor

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+
+#include "real/inputs/folder_view.h"
+#include "sim/supervisor/traced/descriptor.h"
+
+namespace plumbline::programs::supervisor {
+
+// Makes this process root of a user namespace, in which the machine's files are read-only. Returns
+// false if that is forbidden.
+bool enter_user_namespace();
+// Also mounts what all hosts share. Throws Stopped.
+void leave_machine(std::int64_t servers);
+// After that: mounts the view, unless it is there already. Throws Stopped.
+void show_checkout(const real::FolderView& view);
+
+// Keeps the namespaces for mounts, network and IPC in which it was constructed.
+class Namespaces {
+ public:
+  Namespaces();
+
+  void enter() const;
+  // Enters new namespaces, which begin with the mounts of these.
+  void enter_new_host() const;
+  // Where another process of this user finds their files.
+  std::string root() const;
+
+ private:
+  std::array<Descriptor, 3> namespaces_;
+  Descriptor root_;
+};
+
+}  // namespace plumbline::programs::supervisor

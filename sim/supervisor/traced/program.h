@@ -1,0 +1,181 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sim/supervisor/lines.h"
+#include "sim/supervisor/scheduler.h"
+#include "sim/supervisor/traced/children.h"
+#include "sim/supervisor/traced/clock_page.h"
+#include "sim/supervisor/traced/launch.h"
+#include "sim/supervisor/traced/streams.h"
+#include "sim/supervisor/traced/tracee.h"
+#include "sim/supervisor/traced/watches.h"
+
+namespace plumbline::programs::supervisor {
+
+struct Host;
+
+// The real, effective and saved id that a thread on a host believes it has. The kernel knows only
+// 0.
+struct Identity {
+  unsigned real = 0;
+  unsigned effective = 0;
+  unsigned saved = 0;
+};
+
+// What a thread can set and read back, but what must not reach the kernel. Its children inherit it.
+struct ThreadSettings {
+  int nice = 0;
+  int policy = 0;
+  int io_priority = 0;
+  int dumpable = 1;
+  Identity user = {};
+  Identity group = {};
+  std::vector<unsigned> groups = {};
+  bool keeps_privileges = false;  // as another user, until the next exec
+};
+
+struct Thread : Tracee {
+  ThreadId id = 0;
+  ThreadId process = 0;    // the id of its first thread
+  ThreadId parent = 1;     // of the process
+  Word clear_at_exit = 0;  // the futex that pthread_join waits for
+  bool is_in_vfork = false;
+  bool waits_for_disk = false;  // no signal ends that wait, and on_wake may begin the next one
+  bool has_exited = false;
+  bool traps_cpuid = true;
+  int signal = 0;                        // delivered when the thread runs again
+  std::function<void(WokenBy)> on_wake;  // completes the call in which the thread waits
+  // What a blocked call needs when the thread repeats it.
+  std::optional<Nanos> poll_deadline;
+  Word bytes_written = 0;  // or received, with MSG_WAITALL
+  int blocked_on = -1;     // the descriptor of a transfer
+  Word scratch = 0;        // PATH_MAX bytes of its memory, for the arguments of an attempt
+  ThreadSettings settings = {};
+  ThreadId creator = 0;  // when that thread ends, this process gets `death_signal`
+  int death_signal = 0;
+  Nanos cpu_time_of_ended = 0;  // in the first thread: of the other threads that have ended
+  CommandId command = 0;
+  int lookups_in_a_row = 0;
+  // Only on a host.
+  Nanos started = 0;
+  long last_call = -1;
+  long repeats_of_call = 0;
+};
+
+struct SignalTimer {
+  enum Kind {
+    kPosix,       // of timer_create
+    kAlarm,       // of alarm and setitimer
+    kDescriptor,  // of timerfd_create; it has no process and no signal
+  };
+  ThreadId process = 0;
+  int signal = 0;
+  std::optional<Nanos> deadline;
+  Nanos interval = 0;
+  Kind kind = kPosix;
+  int clock = 0;
+  bool follows_wall_clock = false;
+  Word expirations = 0;  // that the program has not yet seen
+  // Of kPosix.
+  ThreadId thread = 0;  // or 0 for any thread
+  Word value = 0;
+  int overrun = 0;
+  // Of kDescriptor: the program has the reading end of a pipe.
+  int writing_end = -1;
+  ino_t pipe = 0;
+};
+
+struct Socket {
+  bool is_stream = false;
+  Nanos receive_timeout = 0;  // 0 for none
+  Nanos send_timeout = 0;
+};
+
+// All processes and threads of one node. The functions of calls.h work on its public members.
+class Program {
+ public:
+  // A Maelstrom node, which ends with its first process.
+  Program(const std::vector<std::string>& command, const Step& init, Children& all_children);
+  // For a host, at first without a command.
+  Program(std::uint64_t seed, Children& all_children);
+
+  // `draw` decides the ids of its processes. Throws Stopped.
+  void start_command(CommandId command, const Invocation& invocation, std::uint64_t draw);
+  void signal_command(CommandId command, int signal);
+  void remove_command(CommandId command);
+  bool is_first_process(const Thread& thread) const;
+  void pass_output(CommandId command, FileKind stream, std::string bytes);
+
+  void set_clocks(Nanos now, Nanos wall);
+  // Runs threads, one at a time, until all wait or the step has taken its time. Throws Stopped.
+  void run_threads();
+  // Both, for a Maelstrom node.
+  void run(const Step& step);
+  std::optional<Nanos> next_deadline() const;
+
+  // These two destroy threads, perhaps the running one.
+  void remove_thread(ThreadId id);
+  void end_process(ThreadId process, int status);
+  // Ends the thread's wait if it has a signal to handle, and returns whether it has.
+  bool interrupt(const Thread& thread);
+  void interrupt_process(ThreadId process);
+  // The id that the program knows for a real process, or 0.
+  ThreadId id_of(pid_t process) const;
+  // The kernel's id for a thread, a process or a group of the program. For any other positive id
+  // it returns one that the kernel never uses, so that no call reaches a stranger.
+  pid_t real_id(ThreadId id) const;
+  Nanos cpu_time_of(ThreadId process) const;
+  std::shared_ptr<Descriptor> copy_of(const Thread& thread, int descriptor) {
+    return streams.copy_of(real_pids.at(thread.process), descriptor);
+  }
+
+  Host* host = nullptr;  // null for a Maelstrom node
+  Scheduler scheduler;
+  Streams streams;
+  Children& children;
+  Watches watches;
+  std::map<ThreadId, Thread> threads;
+  std::map<int, SignalTimer> timers;
+  std::map<ino_t, Socket> sockets;
+  ClockPage clock_page;
+  std::map<ThreadId, pid_t> real_pids;  // includes ended processes, which a parent can wait for
+  Nanos wall_offset = 0;                // wall clock minus monotonic clock
+  std::set<std::string> warnings;       // that are in the log already
+  CommandId running_command = 0;
+  std::uint64_t hash_of_calls = 0;
+  std::set<std::string> known_inputs;   // see inputs.h
+  std::vector<std::string> new_inputs;  // those of them that the simulator has not got yet
+
+ private:
+  struct Ids {
+    ThreadId first;
+    ThreadId last;
+  };
+
+  ThreadId unused_id(ThreadId lowest) const;
+  void add_process(ThreadId id, pid_t real);
+  std::optional<ThreadId> next_thread();
+  void end_command(CommandId command, int status) const;
+  void run_thread(Thread& thread);
+  void on_call(Thread& thread);
+  void on_clone(Thread& thread, bool is_vfork);
+  void on_exec(Thread& thread);
+  void on_signal(Thread& thread, int signal);
+  void send_death_signals();
+  // Removes what exec and exit take from a process: its timers, and all threads but the first.
+  void clear_process(ThreadId process);
+
+  std::uint64_t salt_ = 0;  // differs between nodes, and between the starts of a node
+  std::map<CommandId, Ids> commands_;
+  std::map<ThreadId, int> death_signals_;  // that are due, by process
+};
+
+}  // namespace plumbline::programs::supervisor

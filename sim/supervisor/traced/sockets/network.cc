@@ -1,0 +1,281 @@
+#include "sim/supervisor/traced/sockets/network.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <vector>
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+using Verb = SocketVerb;
+
+// About what Linux's default buffer holds of small datagrams.
+constexpr std::size_t kDatagramsMax = 256;
+
+// For the whole run, because several nodes share the clients' address.
+std::map<Ip, std::uint64_t> ports_tried;
+std::map<std::uint16_t, std::int64_t> client_at_port;
+
+bool is_full(const IpSocket& listener) { return listener.queue.size() > listener.backlog; }
+
+}  // namespace
+
+IpSocket& Network::add(std::uint64_t id, int family, int type) {
+  IpSocket& socket = *(active_[id] = &sockets_.emplace_back());
+  socket.id = id;
+  socket.family = family;
+  socket.type = type;
+  if (family == AF_INET6) socket.local.ip = kAnyIp;
+  return socket;
+}
+
+IpSocket& Network::create(int family, int type) { return add(last_id_ += 2, family, type); }
+
+void Network::attach(IpSocket& socket, const Thread& thread, int descriptor) {
+  Program& program = host_.program;
+  const ino_t inode = program.streams.look_up(thread.tid(), descriptor).socket;
+  by_inode_[inode] = &socket;
+  program.sockets[inode] = {.is_stream = socket.is_tcp()};
+  socket.end.connect(listener_, Borrowed(program, thread, descriptor));
+  flush(socket);
+  if (socket.state == IpSocket::kOver) retire(socket, socket.error);
+}
+
+IpSocket* Network::find(const Thread& thread, int descriptor) const {
+  const auto found = by_inode_.find(host_.program.streams.look_up(thread.tid(), descriptor).socket);
+  return found == by_inode_.end() ? nullptr : found->second;
+}
+
+bool Network::is_in_use(const IpSocket& socket, Endpoint local, bool may_share) const {
+  for (const auto& entry : active_) {
+    const IpSocket& other = *entry.second;
+    if (&other == &socket || other.type != socket.type) continue;
+    if (!other.local.covers(local) && !local.covers(other.local)) continue;
+    const auto both_have = [&](int name) {
+      return may_share && socket.option(SOL_SOCKET, name) && other.option(SOL_SOCKET, name);
+    };
+    if (both_have(SO_REUSEPORT)) continue;
+    if (!both_have(SO_REUSEADDR) || other.state == IpSocket::kListening) return true;
+  }
+  return false;
+}
+
+void Network::bind(IpSocket& socket, Endpoint local) {
+  fail_unless(is_wildcard(local.ip) || is_own(local.ip), EADDRNOTAVAIL);
+  if (local.ip == kAnyIp && socket.option(SOL_IPV6, IPV6_V6ONLY)) local.ip = kAnyIp6;
+  poll();
+  for (int tries = 0; local.port == 0; ++tries) {
+    fail_unless(tries <= UINT16_MAX, EADDRINUSE);
+    const std::uint16_t port = ephemeral_port(ports_tried[ip()]++);
+    if (!is_in_use(socket, {kAnyIp, port}, false)) local.port = port;
+  }
+  fail_unless(!is_in_use(socket, local, true), EADDRINUSE);
+  socket.local = local;
+  if (!host_.is_server()) client_at_port[local.port] = host_.node;
+}
+
+void Network::listen(IpSocket& socket, std::size_t backlog) {
+  bind(socket, socket.local);
+  socket.state = IpSocket::kListening;
+  socket.backlog = backlog;
+  announce(socket);
+}
+
+void Network::announce(const IpSocket& listener) {
+  send(socket_note(Verb::kListen, listener.id, listener.local.pack(), is_full(listener)));
+}
+
+std::pair<Endpoint, Endpoint> Network::route(IpSocket& socket, Endpoint to) {
+  const Ip loopback = is_ip6(to.ip) ? kLoopback6 : kLoopback4;
+  if (is_wildcard(to.ip)) to.ip = loopback;
+  fail_unless(is_own(to.ip) || to.ip >> 8 == kSubnet >> 8, ENETUNREACH);
+  fail_unless(is_ip6(to.ip) || !socket.option(SOL_IPV6, IPV6_V6ONLY), ENETUNREACH);
+  fail_unless(is_own(to.ip) || !is_loopback(socket.local.ip), EINVAL);
+  if (socket.local.port == 0) bind(socket, socket.local);
+  Endpoint from = socket.local;
+  if (is_wildcard(from.ip)) from.ip = is_loopback(to.ip) ? loopback : ip();
+  return {from, to};
+}
+
+void Network::send_to_node(Note note) {
+  const Endpoint to = Endpoint::unpack(note.b);
+  std::int64_t node = to.ip - kSubnet <= host_.servers ? to.ip - kSubnet : 0;
+  if (is_own(to.ip)) node = host_.node;
+  const bool is_for_client = to.ip == kClientsIp || (is_own(to.ip) && !host_.is_server());
+  if (is_for_client && client_at_port.contains(to.port)) node = client_at_port[to.port];
+  if (node == host_.node && static_cast<Verb>(note.verb) != Verb::kConnect)
+    return on_datagram(note);
+  note.text = std::to_string(node);
+  send(std::move(note));
+}
+
+void Network::send_timeouts(const IpSocket& socket) {
+  if (socket.state != IpSocket::kConnecting && socket.state != IpSocket::kConnected) return;
+  const auto tcp = [&](int name) { return socket.option(SOL_TCP, name); };
+  const int idle = socket.option(SOL_SOCKET, SO_KEEPALIVE) ? tcp(TCP_KEEPIDLE) : 0;
+  send(socket_note(Verb::kPatience, socket.id, tcp(TCP_KEEPCNT), tcp(TCP_USER_TIMEOUT)));
+  send(socket_note(Verb::kKeepalive, socket.id, idle, tcp(TCP_KEEPINTVL)));
+}
+
+// The copy has the size that FIONREAD must report.
+void Network::show_first(const IpSocket& socket) {
+  const std::string& bytes = socket.queue.front().bytes;
+  socket.end.send(bytes.empty() ? "." : bytes);
+  wake();
+}
+
+void Network::enqueue(IpSocket& socket, Arrival arrival) {
+  socket.queue.push_back(std::move(arrival));
+  if (socket.queue.size() == 1) show_first(socket);
+  if (socket.state == IpSocket::kListening) announce(socket);
+}
+
+void Network::dequeue(IpSocket& socket, int theirs) {
+  discard_bytes(theirs, unread_bytes(theirs));
+  socket.queue.pop_front();
+  if (!socket.queue.empty()) show_first(socket);
+  if (socket.state == IpSocket::kListening) announce(socket);
+}
+
+// The sockets with the most exact addresses share the senders.
+IpSocket* Network::receiver_of(int type, Endpoint from, Endpoint to) const {
+  std::map<int, std::vector<IpSocket*>> by_exactness;
+  for (const auto& [id, socket] : active_) {
+    if (socket->type != type || !socket->local.covers(to)) continue;
+    if (socket->is_tcp() ? socket->state == IpSocket::kListening
+                         : socket->peer == Endpoint{} || socket->peer == from)
+      by_exactness[(socket->local == to) + (socket->peer == from)].push_back(socket);
+  }
+  if (by_exactness.empty()) return nullptr;
+  const std::vector<IpSocket*>& best = by_exactness.rbegin()->second;
+  return best[from.port % best.size()];
+}
+
+void Network::take(const Note& note) {
+  switch (static_cast<Verb>(note.verb)) {
+    case Verb::kAccepted:
+      return on_accepted(note.id, Endpoint::unpack(note.a), Endpoint::unpack(note.b));
+    case Verb::kDatagram:
+    case Verb::kNoPort: return on_datagram(note);
+    default:
+      if (active_.contains(note.id)) on_connection_note(*active_.at(note.id), note);
+  }
+}
+
+void Network::on_accepted(std::uint64_t id, Endpoint from, Endpoint to) {
+  IpSocket* const listener = receiver_of(SOCK_STREAM, from, to);
+  if (listener == nullptr) return send(socket_note(Verb::kAbort, id));
+  IpSocket& socket = add(id, listener->family, SOCK_STREAM);
+  socket.state = IpSocket::kConnected;
+  socket.local = to;
+  socket.peer = from;
+  socket.options = listener->options;
+  socket.lingers = listener->lingers;
+  send_timeouts(socket);
+  enqueue(*listener, {from, {}, &socket});
+}
+
+void Network::on_datagram(const Note& note) {
+  poll();
+  const Endpoint from = Endpoint::unpack(note.a);
+  IpSocket* const socket = receiver_of(SOCK_DGRAM, from, Endpoint::unpack(note.b));
+  if (static_cast<Verb>(note.verb) == Verb::kDatagram) {
+    if (socket == nullptr) return send_to_node(socket_note(Verb::kNoPort, 0, note.b, note.a));
+    if (socket->queue.size() < kDatagramsMax) enqueue(*socket, {from, note.bytes});
+  } else if (socket != nullptr && socket->peer == from) {
+    socket->error = ECONNREFUSED;
+    if (socket->queue.empty()) socket->end.send(".");  // ends a poll
+    wake();
+  }
+}
+
+void Network::on_connection_note(IpSocket& socket, const Note& note) {
+  switch (static_cast<Verb>(note.verb)) {
+    case Verb::kConnected: socket.state = IpSocket::kConnected; [[fallthrough]];
+    case Verb::kTaken:
+      socket.unsent -= note.a;
+      if (socket.unsent < kSocketBuffer) socket.end.unplug();
+      return wake();
+    case Verb::kBytes:
+      if (socket.is_closed) return abort(socket);
+      socket.inbox += note.bytes;
+      return flush(socket);
+    case Verb::kFinish: socket.peer_has_finished = true; return flush(socket);
+    default: return on_failure(socket, static_cast<int>(note.a));
+  }
+}
+
+void Network::on_failure(IpSocket& socket, int error) {
+  const bool is_after_end = socket.peer_has_finished && socket.inbox.empty();
+  retire(socket, error == ECONNRESET && is_after_end ? EPIPE : error);
+}
+
+void Network::flush(IpSocket& socket) {
+  if (socket.end.descriptor() < 0 && !socket.is_closed) return;  // it waits for accept()
+  if (!socket.inbox.empty()) {
+    const std::size_t count = socket.end.send(socket.inbox);
+    if (count == 0) return;
+    socket.inbox.erase(0, count);
+    send(socket_note(Verb::kTaken, socket.id, static_cast<std::int64_t>(count)));
+  }
+  if (socket.inbox.empty() && socket.peer_has_finished)
+    socket.has_finished ? retire(socket) : socket.end.finish();
+  wake();
+}
+
+void Network::finish(IpSocket& socket) {
+  if (!std::exchange(socket.has_finished, true)) send(socket_note(Verb::kFinish, socket.id));
+  socket.end.unplug();
+  flush(socket);
+}
+
+void Network::abort(IpSocket& socket, int error) {
+  send(socket_note(Verb::kAbort, socket.id));
+  for (const Arrival& arrival : std::exchange(socket.queue, {})) {
+    if (arrival.connection != nullptr) abort(*arrival.connection);
+  }
+  retire(socket, error);
+}
+
+void Network::retire(IpSocket& socket, int error) {
+  if (socket.end.descriptor() >= 0) std::string().swap(socket.inbox);
+  error == 0 ? socket.end.close() : socket.end.reset();
+  socket.error = error;
+  socket.state = IpSocket::kOver;
+  active_.erase(socket.id);
+  wake();
+}
+
+void Network::on_close(IpSocket& socket, bool has_unread) {
+  const bool must_reset = has_unread || !socket.inbox.empty() ||
+                          (socket.lingers.l_onoff != 0 && socket.lingers.l_linger == 0);
+  if (socket.state != IpSocket::kConnected || must_reset) return abort(socket);
+  socket.is_closed = true;
+  socket.end.close();
+  finish(socket);
+}
+
+void Network::poll() {
+  std::vector<IpSocket*> sockets;
+  std::vector<pollfd> ends;
+  for (const auto& [id, socket] : active_) {
+    if (socket->end.descriptor() < 0) continue;
+    sockets.push_back(socket);
+    ends.push_back(
+        {socket->end.descriptor(), socket->inbox.empty() ? short{0} : short{POLLOUT}, 0});
+  }
+  if (ends.empty() || TEMP_FAILURE_RETRY(::poll(ends.data(), ends.size(), 0)) <= 0) return;
+  for (std::size_t i = 0; i < ends.size(); ++i) {
+    if (ends[i].revents & POLLHUP) {
+      on_close(*sockets[i], ends[i].revents & POLLERR);
+    } else if (ends[i].revents & POLLOUT) {
+      flush(*sockets[i]);
+    }
+  }
+}
+
+}  // namespace plumbline::programs::supervisor

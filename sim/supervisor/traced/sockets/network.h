@@ -1,0 +1,112 @@
+#pragma once
+
+#include <sys/socket.h>
+
+#include <cstdint>
+#include <list>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "sim/supervisor/socket_notes.h"
+#include "sim/supervisor/traced/host.h"
+#include "sim/supervisor/traced/sockets/socket_end.h"
+
+namespace plumbline::programs::supervisor {
+
+struct IpSocket;
+
+// A datagram, or a connection that waits for accept().
+struct Arrival {
+  Endpoint source;
+  std::string bytes = {};
+  IpSocket* connection = nullptr;
+};
+
+// A socket of TCP, UDP or netlink.
+struct IpSocket {
+  enum State { kFresh, kListening, kConnecting, kConnected, kOver };
+
+  bool is_tcp() const { return type == SOCK_STREAM; }
+  // In ip_options.cc, which has the defaults.
+  int option(int level, int name) const;
+
+  std::uint64_t id = 0;
+  int family = 0;
+  int type = 0;
+  State state = kFresh;
+  SocketEnd end;
+  Endpoint local, peer;
+  bool chose_source = false;                   // connect() did, and not bind()
+  std::map<std::pair<int, int>, int> options;  // by level and name
+  linger lingers{};
+  int error = 0;  // that the program has not yet seen
+  // The program's socket is readable while this has an entry: it holds a copy of the first.
+  std::list<Arrival> queue;
+  std::size_t backlog = 0;
+
+  // Of a connection.
+  bool is_connect_pending = false;  // no connect() has returned its outcome yet
+  std::string inbox;                // what the kernel has no room for
+  std::size_t unsent = 0;           // bytes in the simulator's buffer
+  bool has_finished = false;        // it writes no more
+  bool peer_has_finished = false;
+  bool is_closed = false;
+};
+
+// The IP sockets of one host, and what the simulator's notes do to them.
+class Network {
+ public:
+  explicit Network(Host& host) : host_(host) { listener_.listen(); }
+
+  Ip ip() const { return ip_of_node(host_.node, host_.servers); }
+  bool is_own(Ip address) const { return address == ip() || is_loopback(address); }
+  IpSocket& create(int family, int type);
+  // Joins the socket to a new Unix socket of the thread.
+  void attach(IpSocket& socket, const Thread& thread, int descriptor);
+  IpSocket* find(const Thread& thread, int descriptor) const;
+
+  // These throw CallError. Port 0 stands for a free one.
+  void bind(IpSocket& socket, Endpoint local);
+  void listen(IpSocket& socket, std::size_t backlog);
+  // Binds the socket if it has no port, and returns the source and the destination of its packets.
+  std::pair<Endpoint, Endpoint> route(IpSocket& socket, Endpoint to);
+
+  void send(Note note) { host_.notes.push_back(std::move(note)); }
+  // For a note whose `b` is an endpoint.
+  void send_to_node(Note note);
+  void send_timeouts(const IpSocket& socket);
+  void enqueue(IpSocket& socket, Arrival arrival);
+  void dequeue(IpSocket& socket, int theirs);
+  void finish(IpSocket& socket);
+  void abort(IpSocket& socket, int error = 0);
+
+  void take(const Note& note);
+  // Finds the sockets that the program has closed, or has made room in.
+  void poll();
+
+ private:
+  IpSocket& add(std::uint64_t id, int family, int type);
+  bool is_in_use(const IpSocket& socket, Endpoint local, bool may_share) const;
+  IpSocket* receiver_of(int type, Endpoint from, Endpoint to) const;
+  void on_accepted(std::uint64_t id, Endpoint from, Endpoint to);
+  void on_datagram(const Note& note);
+  void on_connection_note(IpSocket& socket, const Note& note);
+  void on_failure(IpSocket& socket, int error);
+  void on_close(IpSocket& socket, bool has_unread);
+  void flush(IpSocket& socket);
+  void show_first(const IpSocket& socket);
+  void announce(const IpSocket& listener);
+  void retire(IpSocket& socket, int error = 0);
+  void wake() { host_.program.scheduler.wake({Event::kFiles}); }
+
+  Host& host_;
+  SocketEnd listener_;
+  // All stay until the host ends, because the close of a socket that is over cannot be seen.
+  std::list<IpSocket> sockets_;
+  std::map<ino_t, IpSocket*> by_inode_;
+  std::map<std::uint64_t, IpSocket*> active_;  // by id: those that are not over
+  std::uint64_t last_id_ = 0;
+};
+
+}  // namespace plumbline::programs::supervisor

@@ -1,0 +1,181 @@
+#include "sim/supervisor/traced/tracee.h"
+
+#include <fmt/format.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/wait.h>
+
+#include <bit>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <fstream>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "sim/supervisor/lines.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+// Results that only the kernel and a tracer see.
+constexpr long kRestartIfAsked = -512;  // ERESTARTSYS
+constexpr long kRestartAlways = -513;   // ERESTARTNOINTR
+constexpr long kRestartLater = -516;    // ERESTART_RESTARTBLOCK
+
+constexpr Word kIgnoredByDefault = (1 << SIGCHLD | 1 << SIGCONT | 1 << SIGURG | 1 << SIGWINCH) >> 1;
+
+void check_copied(ssize_t copied, std::size_t size) {
+  if (copied < 0 && (errno == EPERM || errno == ENOSYS)) {
+    throw cannot_trace(fmt::format("no access to its memory: {}", std::strerror(errno)));
+  }
+  if (copied != static_cast<ssize_t>(size)) throw BadAddress{};
+}
+
+std::map<std::string, Word> signal_masks(pid_t thread) {
+  std::map<std::string, Word> masks;
+  std::ifstream status(fmt::format("/proc/{}/status", thread));
+  for (std::string name, value; std::getline(std::getline(status, name, ':'), value);) {
+    masks[name] = std::strtoull(value.c_str(), nullptr, 16);
+  }
+  return masks;
+}
+
+}  // namespace
+
+int Tracee::resume(int request, int signal) {
+  if (std::exchange(has_changed_registers_, false)) ::ptrace(PTRACE_SETREGS, tid_, 0, &registers_);
+  children_.move_to_own_core(tid_, core_);
+  ::ptrace(static_cast<decltype(PTRACE_CONT)>(request), tid_, 0, long{signal});
+  const int status = children_.wait(tid_);
+  if (WIFSTOPPED(status)) ::ptrace(PTRACE_GETREGS, tid_, 0, &registers_);
+  return status;
+}
+
+void Tracee::resume_within_call(int request) {
+  if (!WIFSTOPPED(resume(request, 0))) throw killed_from_outside(SIGKILL);
+}
+
+int Tracee::run(int signal) { return resume(PTRACE_CONT, signal); }
+
+void Tracee::finish() { resume_within_call(PTRACE_SYSCALL); }
+
+user_regs_struct& Tracee::change_registers() {
+  has_changed_registers_ = true;
+  return registers_;
+}
+
+Call Tracee::call() const {
+  const user_regs_struct& r = registers_;
+  return {static_cast<long>(r.orig_rax), {r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9}};
+}
+
+void Tracee::answer(long result) {
+  change_registers().orig_rax = -1;
+  registers_.rax = result;
+}
+
+long Tracee::replace_call(const Call& call, bool may_block) {
+  const user_regs_struct before = registers_;
+  user_regs_struct& r = change_registers();
+  r.orig_rax = call.number;
+  std::tie(r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9) = std::tuple_cat(call.args);
+  // To the call, the pending interrupt looks like a signal: it does what it can at once, and
+  // returns where it would sleep. The interrupt then stops the thread before the kernel restarts
+  // the call.
+  if (may_block) ::ptrace(PTRACE_INTERRUPT, tid_, 0, 0);
+  resume_within_call(may_block ? PTRACE_CONT : PTRACE_SYSCALL);
+  long result = static_cast<long>(r.rax);
+  if (result == -EINTR || result == kRestartLater) result = kBlocked;
+  change_registers() = before;
+  r.rax = result;
+  return result == kRestartIfAsked ? kBlocked : result;
+}
+
+void Tracee::repeat() { change_registers().rax = kRestartAlways; }
+
+long Tracee::attempt_next(const Call& call) {
+  repeat();
+  without_signals([this] { resume_within_call(PTRACE_CONT); });
+  return attempt(call);
+}
+
+void Tracee::without_signals(const std::function<void()>& work) const {
+  Word blocked = 0;
+  const Word all = ~Word{0};
+  ::ptrace(PTRACE_GETSIGMASK, tid_, sizeof blocked, &blocked);
+  ::ptrace(PTRACE_SETSIGMASK, tid_, sizeof all, &all);
+  work();
+  ::ptrace(PTRACE_SETSIGMASK, tid_, sizeof blocked, &blocked);
+}
+
+void Tracee::before_entry(const std::function<void()>& work) {
+  constexpr long kSyscallInLoop = 0xfceb050f;  // 1: syscall; jmp 1b
+  finish();
+  const user_regs_struct entry = registers_;
+  const long code = ::ptrace(PTRACE_PEEKTEXT, tid_, entry.rip, 0);
+  if (::ptrace(PTRACE_POKETEXT, tid_, entry.rip, kSyscallInLoop) != 0)
+    throw cannot_trace(fmt::format("no access to its code: {}", std::strerror(errno)));
+  without_signals(work);
+  ::ptrace(PTRACE_POKETEXT, tid_, entry.rip, code);
+  change_registers() = entry;
+}
+
+long Tracee::inject(const Call& call) {
+  answer(SYS_getpid);  // the loop makes this call next, and the filter stops it
+  resume_within_call(PTRACE_CONT);
+  return attempt(call);
+}
+
+void Tracee::read(Word address, void* into, std::size_t size) const {
+  const iovec here{into, size};
+  const iovec there{std::bit_cast<void*>(address), size};
+  check_copied(::process_vm_readv(tid_, &here, 1, &there, 1, 0), size);
+}
+
+void Tracee::write(Word address, std::string_view bytes) const {
+  const iovec here{const_cast<char*>(bytes.data()), bytes.size()};
+  const iovec there{std::bit_cast<void*>(address), bytes.size()};
+  check_copied(::process_vm_writev(tid_, &here, 1, &there, 1, 0), bytes.size());
+}
+
+std::string Tracee::read_text(Word address) const {
+  std::string text;
+  for (;;) {
+    char piece[256];  // aligned, so that it lies within one page
+    const std::size_t size = sizeof piece - (address + text.size()) % sizeof piece;
+    read(address + text.size(), piece, size);
+    const std::size_t length = ::strnlen(piece, size);
+    text.append(piece, length);
+    if (length < size) return text;
+  }
+}
+
+bool Tracee::has_signal() const {
+  auto masks = signal_masks(tid_);
+  const Word ignored = masks["SigIgn"] | (kIgnoredByDefault & ~masks["SigCgt"]);
+  return ((masks["SigPnd"] | masks["ShdPnd"]) & ~masks["SigBlk"] & ~ignored) != 0;
+}
+
+bool Tracee::has_handler(int signal) const {
+  return signal_masks(tid_)["SigCgt"] >> (signal - 1) & 1;
+}
+
+bool Tracee::is_pending(int signal) const {
+  auto masks = signal_masks(tid_);
+  return (masks["SigPnd"] | masks["ShdPnd"]) >> (signal - 1) & 1;
+}
+
+bool Tracee::is_fatal(int signal) const {
+  auto masks = signal_masks(tid_);
+  return ~(masks["SigCgt"] | masks["SigIgn"] | kIgnoredByDefault) >> (signal - 1) & 1;
+}
+
+std::string Tracee::path_of(int descriptor) const {
+  return fmt::format("/proc/{}/fd/{}", tid_, descriptor);
+}
+
+}  // namespace plumbline::programs::supervisor

@@ -1,0 +1,253 @@
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/inotify.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <sys/uio.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <cstring>
+
+#include "tests/sim/supervisor/conformance/case.h"
+
+namespace {
+
+int make(const char* path, const char* text = "", int flags = 0) {
+  const int file = open(path, O_RDWR | O_CREAT | flags, 0600);
+  write(file, text, strlen(text));
+  return file;
+}
+
+void print(const char* path) {
+  const long size = read(open(path, O_RDONLY), bytes, 100);
+  for (long i = 0; i < size; ++i) bytes[i] = bytes[i] == 0 ? '_' : bytes[i];
+  dprintf(STDOUT_FILENO, "%s: %ld %.*s\n", path, size, static_cast<int>(size < 0 ? 0 : size),
+          bytes);
+}
+
+struct stat look(const char* path) {
+  struct stat file {};
+  lstat(path, &file);
+  return file;
+}
+
+HOST_CASE(writes_move_the_shared_offset) {
+  const int file = make("f", "abc");
+  char text[] = "xyz";
+  const iovec pieces[] = {{text, 1}, {text, 0}, {text + 1, 2}};
+  SHOW(writev(dup(file), pieces, 3));
+  SHOW(pwrite(file, "P", 1, 1));
+  SHOW(pwritev(file, pieces, 3, 9));
+  SHOW(pwrite(file, "", 0, 50));
+  SHOW(lseek(file, 0, SEEK_CUR));
+  print("f");
+}
+
+HOST_CASE(appends_ignore_the_offset) {
+  make("f", "abc");
+  const int file = make("f", "d", O_APPEND);
+  SHOW(pwrite(file, "e", 1, 0));
+  SHOW(lseek(file, 0, SEEK_CUR));
+  print("f");
+}
+
+HOST_CASE(wrong_writes_fail) {
+  const int file = make("f", "abc"), reader = open("f", O_RDONLY);
+  SHOW(write(reader, "a", 1));
+  SHOW(pwrite(file, "a", 1, -1));
+  SHOW(syscall(SYS_write, file, 8, 1));
+  SHOW(ftruncate(reader, 0));
+  SHOW(ftruncate(file, -1));
+  SHOW(fallocate(reader, 0, 0, 9));
+  SHOW(fallocate(file, 0, 0, 0));
+  SHOW(write(open(".", O_RDONLY), "a", 1));
+  print("f");
+}
+
+HOST_CASE(sizes_change) {
+  const int file = make("f", "abcdef");
+  SHOW(ftruncate(file, 4));
+  SHOW(truncate("f", 6));
+  SHOW(fallocate(file, 0, 2, 7));
+  SHOW(fallocate(file, FALLOC_FL_KEEP_SIZE, 0, 1 << 20));
+  SHOW(look("f").st_blocks >= 2048);
+  SHOW(fallocate(file, FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE, 1, 2));
+  print("f");
+  SHOW(creat("f", 0600) > 0);
+  print("f");
+}
+
+HOST_CASE(files_are_copied_in_the_kernel) {
+  const int from = make("f", "abcdef"), to = make("g");
+  off_t in = 1, out = 5;
+  SHOW(sendfile(to, from, &in, 2));
+  SHOW(copy_file_range(from, &in, to, &out, 100, 0));
+  lseek(from, 5, SEEK_SET);
+  SHOW(copy_file_range(from, nullptr, to, nullptr, 100, 0));
+  SHOW(sendfile(to, from, nullptr, 100));
+  SHOW(in * 100 + out);
+  print("g");
+}
+
+HOST_CASE(syncs_succeed_despite_signals) {
+  pester();
+  const int file = make("f", "", O_DSYNC);
+  long sum = 0;
+  while (handled < 3)
+    sum += pwrite(file, "a", 1, 0) - 1 + fsync(file) + fdatasync(file) + rename("f", "g") +
+           rename("g", "f");
+  SHOW(sum);
+  SHOW(fsync(open(".", O_RDONLY)));
+  SHOW(sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE));
+  pipe(ends);
+  SHOW(fsync(ends[0]));
+  SHOW(fsync(99));
+  const long hint = RWH_WRITE_LIFE_SHORT;
+  SHOW(fcntl(file, F_SET_RW_HINT, &hint));
+}
+
+HOST_CASE(a_process_is_killed_in_a_sync) {
+  const pid_t child = in_child([] {
+    for (const int file = make("f", "", O_SYNC);;) write(file, "a", 1);
+  });
+  nap();
+  kill(child, SIGKILL);
+  SHOW(status_of(child));
+  nap();
+}
+
+HOST_CASE(names_change) {
+  SHOW(mkdir("d/", 0700));
+  const int folder = open("d", O_RDONLY), file = make("d/f", "a");
+  SHOW(make("d/f", "", O_EXCL));
+  SHOW(linkat(folder, "f", AT_FDCWD, "g", 0));
+  SHOW(rename("g", "d/f"));
+  SHOW(renameat2(AT_FDCWD, "g", folder, "f", RENAME_NOREPLACE));
+  SHOW(rename("d/", "e/"));
+  SHOW(rmdir("e"));
+  SHOW(unlinkat(folder, "f", 0));
+  SHOW(write(file, "b", 1));
+  print("g");
+  SHOW(unlink("g") + rmdir("e"));
+  SHOW(write(file, "c", 1) + fsync(file) + fsync(folder));
+  SHOW(rename("missing/f", "g"));
+  SHOW(unlink(""));
+}
+
+HOST_CASE(symbolic_links_are_followed) {
+  SHOW(symlink("f", "l"));
+  make("l", "abc");
+  SHOW(chmod("l", 0640));
+  SHOW(look("l").st_mode);
+  SHOW(look("f").st_mode);
+  SHOW(unlink("l"));
+  print("f");
+}
+
+HOST_CASE(all_stat_calls_agree) {
+  struct stat by_number {};
+  struct statx extended {};
+  SHOW(fstat(make("f", "abc"), &by_number));
+  SHOW(statx(AT_FDCWD, "f", 0, STATX_BASIC_STATS, &extended));
+  const struct stat by_name = look("f");
+  SHOW(by_number.st_ino == by_name.st_ino && by_number.st_dev == by_name.st_dev);
+  SHOW(extended.stx_ino == by_name.st_ino && extended.stx_mtime.tv_sec == by_name.st_mtime);
+  SHOW(extended.stx_size);
+  SHOW(by_name.st_uid == geteuid());
+  SHOW(chown("f", geteuid(), -1));
+  SHOW(fstat(99, &by_number));
+  SHOW(stat("", &by_number));
+  SHOW(stat("f/", &by_number));
+  DIR* const folder = opendir(".");
+  while (const dirent* entry = readdir(folder)) {
+    if (strcmp(entry->d_name, "f") == 0) SHOW(entry->d_ino == by_name.st_ino);
+  }
+  struct statvfs space {};
+  SHOW(statvfs(".", &space) == 0 && space.f_bavail > 0 && space.f_bavail <= space.f_blocks);
+}
+
+HOST_CASE(times_follow_the_clock) {
+  const time_t start = time(nullptr);
+  const int file = make("f");
+  const timeval old[] = {{5, 0}, {7, 9}};
+  const timespec keep[] = {{0, UTIME_NOW}, {0, UTIME_OMIT}};
+  SHOW(utimes("f", old) + utimes(".", old) + futimens(file, keep));
+  SHOW(look("f").st_mtime + look("f").st_mtim.tv_nsec);
+  write(file, "a", 1);
+  SHOW(look("f").st_mtime >= start && look("f").st_mtime <= time(nullptr) + 1);
+  SHOW(look(".").st_mtime);
+  unlink("f");
+  SHOW(look(".").st_mtime >= start);
+}
+
+HOST_CASE(a_mapping_shares_the_file) {
+  const int file = make("f", "abc");
+  auto* const map = static_cast<char*>(mmap(nullptr, 3, PROT_WRITE, MAP_SHARED, file, 0));
+  map[0] = 'x';
+  pwrite(file, "y", 1, 1);
+  SHOW(map[1]);
+  SHOW(msync(map, 3, MS_SYNC));
+  SHOW(msync(map + 1, 1, MS_SYNC));
+  print("f");
+}
+
+HOST_CASE(a_lock_of_a_file_waits_for_its_holder) {
+  const int file = make("f");
+  SHOW(flock(file, LOCK_EX) + lockf(file, F_LOCK, 0));
+  SHOW(flock(make("f"), LOCK_EX | LOCK_NB));
+  const pid_t child = in_child([] {
+    SHOW(flock(make("f"), LOCK_EX) + lockf(make("f"), F_LOCK, 0));
+    print("f");
+  });
+  nap();
+  flock(file, LOCK_UN);
+  nap();
+  write(file, "a", 1);
+  close(file);
+  SHOW(status_of(child));
+}
+
+HOST_CASE(a_watch_sees_a_new_file) {
+  const int watcher = inotify_init();
+  SHOW(inotify_add_watch(watcher, ".", IN_CREATE));
+  in_thread([] {
+    nap();
+    make("f");
+    stay();
+  });
+  SHOW(read(watcher, bytes, 100));
+}
+
+HOST_REFUSED(names_are_exchanged, "RENAME_EXCHANGE") {
+  make("f");
+  make("g");
+  SHOW(renameat2(AT_FDCWD, "f", AT_FDCWD, "g", RENAME_EXCHANGE));
+}
+
+HOST_REFUSED(a_range_is_collapsed, "fallocate") {
+  SHOW(fallocate(make("f"), FALLOC_FL_COLLAPSE_RANGE, 0, 4096));
+}
+
+HOST_REFUSED(an_extended_attribute_is_set, "fsetxattr") {
+  SHOW(fsetxattr(make("f"), "user.a", "b", 1, 0));
+}
+
+HOST_REFUSED(a_writer_waits_at_a_named_pipe, "named pipe") {
+  mkfifo("p", 0600);
+  open("p", O_RDWR);
+  SHOW(open("p", O_WRONLY) > 0);
+}
+
+HOST_REFUSED(writes_are_asynchronous, "io_setup") {
+  long context = 0;
+  SHOW(syscall(SYS_io_setup, 1, &context));
+}
+
+}  // namespace

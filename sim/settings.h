@@ -10,6 +10,12 @@
 
 namespace plumbline::sim {
 
+// What a loss of power may leave of the files of unchanged programs.
+enum class FileSystemRules : std::uint8_t {
+  kLinux,  // whatever ext4 or XFS with default options can leave
+  kPosix,  // all that POSIX allows; the port Disk always has these rules
+};
+
 // How long a disk call takes when its caller can wait for it; charged afterwards when it cannot.
 struct DiskSettings {
   Duration read_min = microseconds(20);
@@ -24,6 +30,7 @@ struct DiskSettings {
   // Of blocks of 4 KiB that are being written when the power goes: those of which a part is lost,
   // also synced sectors. Zero is a device that never leaves half of a physical sector.
   std::uint32_t torn_block_ppm = 0;
+  FileSystemRules file_system = FileSystemRules::kLinux;
 };
 
 // What goes wrong with one node's disk, switched on and off while the run goes on. Chances are per

@@ -11,10 +11,6 @@
 #include "sim/supervisor/environment.h"
 
 namespace plumbline::hosts {
-
-using programs::supervisor::join_list;
-using programs::supervisor::ProcessVerb;
-
 namespace {
 
 std::vector<std::string> environment_of(const Options& options, const Launch& launch) {
@@ -37,45 +33,37 @@ class Commands::Command : public Process {
     owner.commands_[id_] = this;
   }
   ~Command() override {
-    tell(ProcessVerb::kDrop);
+    send_note(process_note::Drop{id_});
     if (owner_ != nullptr) owner_->commands_.erase(id_);
   }
 
-  void signal(int number) override { tell(ProcessVerb::kSignal, {.a = number}); }
+  void signal(int number) override { send_note(process_note::Signal{id_, number}); }
   std::optional<int> status() const override { return status_; }
   void send(std::string_view bytes) override {
     unread_ += std::ssize(bytes);
-    tell(ProcessVerb::kInput, {.bytes = std::string(bytes)});
+    send_note(process_note::Input{id_, std::string(bytes)});
   }
   bool has_read_all() const override { return unread_ == 0; }
-  void close_input() override { tell(ProcessVerb::kCloseInput); }
+  void close_input() override { send_note(process_note::CloseInput{id_}); }
 
-  void start(std::int64_t salt) {
+  void start(std::uint64_t salt) {
     const Options& options = owner_->link_.options;
-    tell(ProcessVerb::kEnvironment,
-         {.text = options.folder, .bytes = join_list(environment_of(options, *launch_))});
-    tell(ProcessVerb::kLaunch,
-         {.a = salt, .b = !launch_->on_output, .bytes = join_list(launch_->command)});
+    send_note(process_note::Launch{.command = id_,
+                                   .salt = salt,
+                                   .words = launch_->command,
+                                   .environment = environment_of(options, *launch_),
+                                   .folder = options.folder,
+                                   .logs_stdout = !launch_->on_output});
     if (!launch_->on_output) close_input();
   }
 
-  void take(const Note& note) {
-    const std::shared_ptr<Launch> launch = launch_;  // a callback may destroy this object
-    if (!note.bytes.empty()) {
-      std::uint64_t& hash = owner_->output_hashes_[launch->name];
-      hash = hash_bytes(note.bytes, hash);
-    }
-    switch (ProcessVerb{note.verb}) {
-      case ProcessVerb::kOutput: return launch->on_output(note.bytes);
-      case ProcessVerb::kLog:
-        return launch->on_log ? launch->on_log(note.bytes)
-                              : log_text(owner_->link_.world, note.bytes);
-      case ProcessVerb::kInputRead: unread_ -= note.a; return;
-      default:
-        PLUMB_ASSERT(has_verb(note, ProcessVerb::kEnded));
-        status_ = static_cast<int>(note.a);
-        if (launch->on_end) launch->on_end();
-    }
+  // A callback may destroy this object, so its caller shares the Launch.
+  std::shared_ptr<Launch> launch() const { return launch_; }
+  void count_read(std::int64_t size) { unread_ -= size; }
+  void end(int status) { status_ = status; }
+  void hash_output(std::string_view bytes) const {
+    std::uint64_t& hash = owner_->output_hashes_[launch_->name];
+    if (!bytes.empty()) hash = hash_bytes(bytes, hash);
   }
 
   void lose_host() {
@@ -84,9 +72,9 @@ class Commands::Command : public Process {
   }
 
  private:
-  void tell(ProcessVerb verb, Note members = {}) const {
-    members.id = id_;
-    if (owner_ != nullptr) owner_->link_.send(process_note(verb, std::move(members)));
+  template <class ProcessNote>
+  void send_note(const ProcessNote& note) const {
+    if (owner_ != nullptr) owner_->link_.send(process_note::ToSupervisor::encode(note));
   }
 
   Commands* owner_;
@@ -105,13 +93,39 @@ std::unique_ptr<Process> Commands::launch(Launch launch) {
   output_hashes_.try_emplace(launch.name);
   const Key key = Key("host.launch").with(hash_name(launch.name)).with(launches_[launch.name]++);
   auto command = std::make_unique<Command>(*this, std::move(launch));
-  command->start(static_cast<std::int64_t>(link_.world.random.below(key, INT32_MAX)));
+  command->start(link_.world.random.below(key, INT32_MAX));
   return command;
 }
 
-void Commands::take(const Note& note) {
-  if (const auto found = commands_.find(note.id); found != commands_.end())
-    found->second->take(note);
+Commands::Command* Commands::find(std::uint64_t id) const {
+  const auto found = commands_.find(id);
+  return found == commands_.end() ? nullptr : found->second;
+}
+
+void Commands::take(const process_note::Output& output) {
+  const Command* const command = find(output.command);
+  if (command == nullptr) return;
+  command->hash_output(output.bytes);
+  command->launch()->on_output(output.bytes);
+}
+
+void Commands::take(const process_note::Log& log) {
+  const Command* const command = find(log.command);
+  if (command == nullptr) return;
+  command->hash_output(log.bytes);
+  if (const auto launch = command->launch(); launch->on_log) return launch->on_log(log.bytes);
+  log_text(link_.world, log.bytes);
+}
+
+void Commands::take(const process_note::InputRead& read) {
+  if (Command* const command = find(read.command)) command->count_read(read.size);
+}
+
+void Commands::take(const process_note::Ended& ended) {
+  Command* const command = find(ended.command);
+  if (command == nullptr) return;
+  command->end(ended.status);
+  if (const auto launch = command->launch(); launch->on_end) launch->on_end();
 }
 
 }  // namespace plumbline::hosts

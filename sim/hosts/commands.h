@@ -6,8 +6,11 @@
 #include <string>
 
 #include "sim/hosts/part.h"
+#include "sim/supervisor/process_notes.h"
 
 namespace plumbline::hosts {
+
+namespace process_note = programs::supervisor::process_note;
 
 // The commands of one host.
 class Commands {
@@ -19,10 +22,16 @@ class Commands {
   ~Commands();
 
   std::unique_ptr<Process> launch(Launch launch);
-  void take(const Note& note);
+  // These ignore a note about a command that has been dropped meanwhile.
+  void take(const process_note::Output& output);
+  void take(const process_note::Log& log);
+  void take(const process_note::InputRead& read);
+  void take(const process_note::Ended& ended);
 
  private:
   class Command;
+
+  Command* find(std::uint64_t id) const;
 
   Link& link_;
   std::map<std::string, std::uint64_t>& output_hashes_;

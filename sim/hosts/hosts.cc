@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <utility>
+#include <variant>
 
 #include "sim/hosts/commands.h"
 #include "sim/hosts/file_part.h"
@@ -15,8 +16,10 @@
 namespace plumbline::hosts {
 namespace {
 
-using programs::supervisor::ProcessVerb;
-using programs::supervisor::SocketVerb;
+namespace socket_note = programs::supervisor::socket_note;
+using process_note::ToSimulator;
+using process_note::ToSupervisor;
+using programs::supervisor::Stopped;
 
 // Two runs that differ show it in their system calls long before their traffic does.
 constexpr trace::Kind kCalls{"host.calls", "its system calls so far have the hash {a:x}"};
@@ -55,8 +58,8 @@ class SteppedHost : public Host {
         link_{world, run_->simulation, run_->options, run_->running,
               [this](Note note) { send(std::move(note)); }} {
     run_->running[world.self] = this;
-    send(process_note(ProcessVerb::kBoot,
-                      {.id = world.random.below(Key("host.seed"), std::uint64_t{1} << 53)}));
+    send(ToSupervisor::encode(
+        process_note::Boot{world.random.below(Key("host.seed"), std::uint64_t{1} << 53)}));
     parts_[Note::Topic::kSockets] = make_socket_part(link_);
 
     parts_[Note::Topic::kFiles] = make_file_part(link_);
@@ -65,9 +68,9 @@ class SteppedHost : public Host {
   ~SteppedHost() override {
     run_->running.erase(world_.self);
     if (!has_booted_) return;
-    for (const Note& note : exchange({process_note(ProcessVerb::kShutDown)})) {
+    for (const Note& note : exchange({ToSupervisor::encode(process_note::ShutDown{})})) {
       if (note.topic != Note::Topic::kProcesses) parts_.at(note.topic)->take_last(note);
-      if (has_verb(note, ProcessVerb::kStopped)) take(note);
+      if (ToSimulator::holds<Stopped>(note)) take(note);
     }
   }
 
@@ -94,46 +97,44 @@ class SteppedHost : public Host {
 
   std::vector<Note> exchange(std::vector<Note> notes) {
     if (run_->has_stopped) return {};
-    const Note clocks{
-        .id = world_.self.value, .a = world_.clock.now().ns, .b = world_.clock.wall().ns};
-    notes.insert(notes.begin(), process_note(ProcessVerb::kStep, clocks));
+    const process_note::BeginStep step{world_.self.value, world_.clock.now().ns,
+                                       world_.clock.wall().ns};
+    notes.insert(notes.begin(), ToSupervisor::encode(step));
     notes = run_->supervisor.exchange(notes);
-    run_->has_stopped = has_verb(notes.back(), ProcessVerb::kStopped);
+    run_->has_stopped = ToSimulator::holds<Stopped>(notes.back());
     return notes;
   }
 
   void take(Note note) {
-    if (const Note::Topic topic = note.topic; topic != Note::Topic::kProcesses) {
-      const SocketVerb verb{note.verb};
-      parts_.at(topic)->take(std::move(note));
-      if (topic == Note::Topic::kSockets &&
-          (verb == SocketVerb::kBytes || verb == SocketVerb::kDatagram))
-        parts_.at(Note::Topic::kFiles)->after_send();
-      return;
-    }
-    switch (ProcessVerb{note.verb}) {
-      case ProcessVerb::kRoot: run_->roots[world_.self] = note.text; break;
-      case ProcessVerb::kMachineFile:
-        run_->machine_files.insert(run_->options.view.real_path(note.text));
-        break;
-      case ProcessVerb::kDone: end_step(note); break;
-      case ProcessVerb::kStopped:
-        if (run_->options.on_stop) run_->options.on_stop(world_.self, note.text, note.bytes);
-        break;
-      default:
-        if (has_verb(note, ProcessVerb::kEnded)) next_trace_ = {};
-        commands_.take(note);
-    }
+    if (note.topic == Note::Topic::kProcesses)
+      return std::visit([this](const auto& one) { on(one); }, ToSimulator::decode(note));
+    const bool has_bytes = socket_note::ToSimulator::holds<socket_note::Payload>(note) ||
+                           socket_note::ToSimulator::holds<socket_note::Datagram>(note);
+    Part& part = *parts_.at(note.topic);
+    part.take(std::move(note));
+    if (has_bytes) parts_.at(Note::Topic::kFiles)->after_send();
   }
 
-  void end_step(const Note& done) {
+  void on(const auto& about_command) { commands_.take(about_command); }
+  void on(const process_note::Ended& ended) {
+    next_trace_ = {};
+    commands_.take(ended);
+  }
+  void on(const process_note::Root& root) { run_->roots[world_.self] = root.path; }
+  void on(const process_note::MachineFile& file) {
+    run_->machine_files.insert(run_->options.view.real_path(file.path));
+  }
+  void on(const Stopped& stopped) {
+    if (run_->options.on_stop) run_->options.on_stop(world_.self, stopped.kind, stopped.text);
+  }
+  void on(const process_note::Done& done) {
     const Instant now = world_.clock.now();
     if (now >= next_trace_) {
-      world_.trace.emit(kCalls, done.id);
+      world_.trace.emit(kCalls, done.hash_of_calls);
       next_trace_ = now + kTraceCallsEvery;
     }
-    if (done.a >= 0 && unsent_.empty())
-      step_at(std::clamp(Instant{done.a}, now + kStepGapMin, now + kStepGapMax));
+    if (done.next_deadline_ns && unsent_.empty())
+      step_at(std::clamp(Instant{*done.next_deadline_ns}, now + kStepGapMin, now + kStepGapMax));
   }
 
   std::shared_ptr<Run> run_;
@@ -157,15 +158,12 @@ Result<std::shared_ptr<Hosts>> Hosts::open(sim::Simulation& simulation, Options 
   if (options.servers > kServersMax)
     return Error{Errc::kInvalid, std::to_string(options.servers) +
                                      " servers need too many addresses; use at most 253"};
-  using programs::supervisor::join_list;
-  const real::FolderView& view = options.view;
-  const Note request = process_note(ProcessVerb::kOpen,
-                                    {.a = options.servers,
-                                     .text = view.moves() ? join_list({view.real, view.shown}) : "",
-                                     .bytes = join_list(options.host_folders)});
+  const Note request =
+      ToSupervisor::encode(process_note::Open{options.servers, options.view, options.host_folders});
   const auto run = std::make_shared<Run>(simulation, std::move(options));
   const Note answer = run->supervisor.exchange({request}).back();
-  if (has_verb(answer, ProcessVerb::kStopped)) return Error{Errc::kUnsupported, answer.bytes};
+  if (ToSimulator::holds<Stopped>(answer))
+    return Error{Errc::kUnsupported, ToSimulator::decode_as<Stopped>(answer).text};
   return std::shared_ptr<Hosts>(run);
 }
 

@@ -1,13 +1,13 @@
 #include "sim/hosts/socket_part.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <cstring>
 #include <deque>
 #include <map>
 #include <string>
 #include <utility>
+#include <variant>
 
 #include "sim/hosts/tcp_connection.h"
 
@@ -17,9 +17,13 @@ namespace {
 using programs::supervisor::Endpoint;
 using programs::supervisor::ephemeral_port;
 using programs::supervisor::ip_of_node;
-using Verb = programs::supervisor::SocketVerb;
 
-using DatagramHeader = std::array<std::int64_t, 3>;  // the note's verb, a and b
+// Precedes the bytes of a datagram in a message of the simulator.
+struct DatagramHeader {
+  enum Kind : std::int64_t { kUdp = 11, kIcmp };
+  Kind kind;
+  std::int64_t from, to;
+};
 
 class SocketPart : public Part {
  public:
@@ -30,36 +34,39 @@ class SocketPart : public Part {
   }
 
   void take(Note note) override {
-    switch (static_cast<Verb>(note.verb)) {
-      case Verb::kListen: return listen(note.id, {Endpoint::unpack(note.a), note.b != 0});
-      case Verb::kConnect: return add_connection(note.id).connect(node_of(note), {note.a, note.b});
-      case Verb::kDatagram:
-      case Verb::kNoPort: return send_datagram(note);
-      default:
-        if (listening_.contains(note.id)) return stop_listening(note.id);
-        if (connections_.contains(note.id)) connections_.at(note.id)->take(note);
-    }
+    std::visit([this](const auto& one) { on(one); }, socket_note::ToSimulator::decode(note));
   }
 
  private:
-  struct Listening {
-    Endpoint endpoint;
-    bool is_full;
-  };
   // The simulator has one listener for all sockets of a port.
   struct Port {
     std::unique_ptr<Listener> listener;
     TaskId acceptor;
   };
 
-  NodeId node_of(const Note& note) const {
-    const NodeId node(std::stoi(note.text));
+  NodeId existing(std::int64_t number) const {
+    const NodeId node(number);
     return std::ranges::count(link_.simulation.nodes(), node) > 0 ? node : NodeId();
   }
 
-  void listen(std::uint64_t id, Listening socket) {
-    listening_[id] = socket;
-    const std::uint16_t number = socket.endpoint.port;
+  // A note about a connection may cross the note that has ended it.
+  void on(const auto& note) {
+    if (connections_.contains(note.socket)) connections_.at(note.socket)->take(note);
+  }
+
+  void on(const socket_note::Connect& connect) {
+    add_connection(connect.socket)
+        .connect(existing(connect.node), {connect.from.pack(), connect.to.pack()});
+  }
+
+  void on(const socket_note::Abort& abort) {
+    if (listening_.contains(abort.socket)) return stop_listening(abort.socket);
+    if (connections_.contains(abort.socket)) connections_.at(abort.socket)->take(abort);
+  }
+
+  void on(const socket_note::Listen& listen) {
+    listening_[listen.socket] = listen;
+    const std::uint16_t number = listen.local.port;
     Port& port = ports_[number];
     if (port.listener) return;
     port.listener = std::move(*world_.streams.listen({link_.simulation.name(world_.self), number}));
@@ -73,9 +80,9 @@ class SocketPart : public Part {
   }
 
   void stop_listening(std::uint64_t id) {
-    const std::uint16_t port = listening_.extract(id).mapped().endpoint.port;
+    const std::uint16_t port = listening_.extract(id).mapped().local.port;
     for (const auto& [other, socket] : listening_) {
-      if (socket.endpoint.port == port) return;
+      if (socket.local.port == port) return;
     }
     world_.tasks.cancel(ports_.at(port).acceptor);
     ports_.erase(port);
@@ -94,7 +101,7 @@ class SocketPart : public Part {
   sim::Admission admit(Endpoint destination) const {
     auto admission = sim::Admission::kRefuse;
     for (const auto& [id, socket] : listening_) {
-      if (!socket.endpoint.covers(destination)) continue;
+      if (!socket.local.covers(destination)) continue;
       if (!socket.is_full) return sim::Admission::kAccept;
       admission = sim::Admission::kIgnore;
     }
@@ -104,7 +111,8 @@ class SocketPart : public Part {
   void accept(std::unique_ptr<Stream> stream, std::uint16_t port) {
     const sim::Route route = route_of(static_cast<sim::SimStream&>(*stream).connection(), port);
     last_id_ += 2;
-    link_.send(socket_note(Verb::kAccepted, last_id_, route.source, route.destination));
+    link_.send(socket_note::ToSupervisor::encode(socket_note::Accepted{
+        last_id_, Endpoint::unpack(route.source), Endpoint::unpack(route.destination)}));
     add_connection(last_id_).adopt(std::move(stream));
   }
 
@@ -117,25 +125,27 @@ class SocketPart : public Part {
     return *(connections_[id] = std::make_unique<TcpConnection>(link_, id, destroy_soon));
   }
 
-  void send_datagram(const Note& note) {
-    const DatagramHeader header{note.verb, note.a, note.b};
-    const char* const kind = static_cast<Verb>(note.verb) == Verb::kDatagram ? "udp" : "icmp";
+  void on(const socket_note::Datagram& datagram) {
+    const DatagramHeader header{datagram.is_refusal ? DatagramHeader::kIcmp : DatagramHeader::kUdp,
+                                datagram.from.pack(), datagram.to.pack()};
     world_.transport.send(
-        node_of(note), {kind, Endpoint::unpack(note.a).port, Endpoint::unpack(note.b).port},
-        Bytes(reinterpret_cast<const char*>(&header), sizeof header) + note.bytes);
+        existing(datagram.node),
+        {datagram.is_refusal ? "icmp" : "udp", datagram.from.port, datagram.to.port},
+        Bytes(reinterpret_cast<const char*>(&header), sizeof header) + datagram.bytes);
   }
 
   void receive_datagram(BytesView bytes) {
     DatagramHeader header{};
     PLUMB_ASSERT(bytes.size() >= sizeof header, "only hosts send messages to a host");
     std::memcpy(&header, bytes.data(), sizeof header);
-    link_.send(socket_note(static_cast<Verb>(header[0]), 0, header[1], header[2],
-                           Bytes(bytes.substr(sizeof header))));
+    link_.send(socket_note::ToSupervisor::encode(socket_note::Datagram{
+        Endpoint::unpack(header.from), Endpoint::unpack(header.to),
+        Bytes(bytes.substr(sizeof header)), header.kind == DatagramHeader::kIcmp}));
   }
 
   Link& link_;
   World& world_;
-  std::map<std::uint64_t, Listening> listening_;
+  std::map<std::uint64_t, socket_note::Listen> listening_;
   std::map<std::uint16_t, Port> ports_;
   std::map<std::uint64_t, std::unique_ptr<TcpConnection>> connections_;
   std::deque<std::unique_ptr<TcpConnection>> ended_;

@@ -12,7 +12,7 @@
 
 #include "real/descriptors/close_from.h"
 #include "sim/simulated_code.h"
-#include "sim/supervisor/lines.h"
+#include "sim/supervisor/process_notes.h"
 #include "sim/supervisor/supervisor.h"
 
 namespace plumbline::hosts {
@@ -69,8 +69,7 @@ std::vector<Note> SupervisorProcess::exchange(const std::vector<Note>& notes) co
   supervisor::send_notes(socket_, notes);
   std::vector<Note> answer = supervisor::receive_notes(socket_);
   if (!answer.empty()) return answer;
-  const auto [kind, text] = explain_end(id_);
-  return {process_note(supervisor::ProcessVerb::kStopped, {.text = kind, .bytes = text})};
+  return {supervisor::process_note::ToSimulator::encode(explain_end(id_))};
 }
 
 }  // namespace plumbline::hosts

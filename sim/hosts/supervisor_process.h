@@ -16,7 +16,7 @@ class SupervisorProcess {
   SupervisorProcess(const SupervisorProcess&) = delete;
   ~SupervisorProcess();
 
-  // The answer ends with kDone or kStopped. REQUIRES: no earlier answer has ended with kStopped.
+  // The answer ends with Done or Stopped. REQUIRES: no earlier answer has ended with Stopped.
   std::vector<Note> exchange(const std::vector<Note>& notes) const;
   pid_t id() const { return id_; }
 

@@ -19,8 +19,8 @@ constexpr Duration kRetransmissionMin = milliseconds(200);
 constexpr Duration kRetransmissionMax = seconds(120);
 constexpr Duration kSendTimeout = seconds(924);
 
-// Each kTaken costs a step of the supervisor.
-constexpr std::int64_t kTakenMin = kSocketBuffer / 4;
+// Each note Taken costs a step of the supervisor.
+constexpr std::size_t kTakenMin = kSocketBuffer / 4;
 
 }  // namespace
 
@@ -47,7 +47,7 @@ void TcpConnection::connect(NodeId node, sim::Route route) {
                         route);
     tasks_.cancel_timer(std::exchange(retransmission_, {}));
     if (!stream.ok()) return fail(ECONNREFUSED);
-    send(Verb::kConnected);
+    send(socket_note::Connected{id_});
     adopt(std::move(*stream));
   });
 }
@@ -60,24 +60,29 @@ void TcpConnection::adopt(std::unique_ptr<Stream> stream) {
   keep_alive(0);
 }
 
-void TcpConnection::take(const Note& note) {
-  switch (static_cast<Verb>(note.verb)) {
-    case Verb::kFinish: must_finish_ = true; [[fallthrough]];
-    case Verb::kBytes:
-      outbox_ += note.bytes;
-      has_output_.set();
-      return expect_acknowledgement();
-    case Verb::kTaken: taken_ += note.a; return has_room_.set();
-    case Verb::kKeepalive:
-      keepalive_idle_ = seconds(note.a);
-      keepalive_interval_ = seconds(note.b);
-      return keep_alive(0);
-    case Verb::kPatience:
-      probes_max_ = note.a;
-      user_timeout_ = milliseconds(note.b);
-      return;
-    default: return end();
-  }
+void TcpConnection::take(const socket_note::Payload& payload) {
+  outbox_ += payload.bytes;
+  has_output_.set();
+  expect_acknowledgement();
+}
+
+void TcpConnection::take(const socket_note::Finish&) {
+  must_finish_ = true;
+  has_output_.set();
+  expect_acknowledgement();
+}
+
+void TcpConnection::take(const socket_note::Taken& taken) {
+  taken_ += taken.size;
+  has_room_.set();
+}
+
+void TcpConnection::take(const socket_note::Timeouts& timeouts) {
+  keepalive_idle_ = seconds(timeouts.keepalive_idle_s);
+  keepalive_interval_ = seconds(timeouts.keepalive_interval_s);
+  probes_max_ = timeouts.keepalive_probes;
+  user_timeout_ = milliseconds(timeouts.user_timeout_ms);
+  keep_alive(0);
 }
 
 void TcpConnection::read(Yield& yield) {
@@ -88,7 +93,7 @@ void TcpConnection::read(Yield& yield) {
     last_arrival_ = link_.world.clock.now();
     if (*count == 0) break;
     received_ += *count;
-    send(Verb::kBytes, 0, {buffer.data(), *count});
+    send(socket_note::Payload{id_, {buffer.data(), *count}});
   }
   finish_reading();
   stream().wait_until_broken(yield);
@@ -96,7 +101,7 @@ void TcpConnection::read(Yield& yield) {
 }
 
 void TcpConnection::write(Yield& yield) {
-  for (std::int64_t written = 0; !must_finish_ || !outbox_.empty();) {
+  for (std::size_t written = 0; !must_finish_ || !outbox_.empty();) {
     has_output_.wait(yield);
     has_output_.clear();
     const std::string bytes = std::exchange(outbox_, {});
@@ -104,8 +109,8 @@ void TcpConnection::write(Yield& yield) {
       if (stream().peer().death == Death::kPower) return expect_acknowledgement();
       return fail(ECONNRESET);
     }
-    written += std::ssize(bytes);
-    if (written >= kTakenMin) send(Verb::kTaken, std::exchange(written, 0));
+    written += bytes.size();
+    if (written >= kTakenMin) send(socket_note::Taken{id_, std::exchange(written, 0)});
   }
   stream_->finish_writing();
   has_written_all_ = true;
@@ -113,7 +118,7 @@ void TcpConnection::write(Yield& yield) {
 }
 
 void TcpConnection::finish_reading() {
-  if (!std::exchange(has_read_all_, true)) send(Verb::kFinish);
+  if (!std::exchange(has_read_all_, true)) send(socket_note::Finish{id_});
   if (has_written_all_) end();
 }
 
@@ -122,7 +127,8 @@ void TcpConnection::finish_reading() {
 void TcpConnection::on_break() {
   const sim::ConnectionEnd& peer = stream().peer();
   if (peer.death == Death::kPower) return;
-  peer.death == Death::kProcess&& peer.sent == received_ ? finish_reading() : fail(ECONNRESET);
+  if (peer.death == Death::kProcess && peer.sent == received_) return finish_reading();
+  fail(ECONNRESET);
 }
 
 void TcpConnection::expect_acknowledgement() {
@@ -172,12 +178,8 @@ void TcpConnection::set_timer(TimerId& timer, Duration delay, UniqueFunction<voi
   timer = tasks_.call_at(link_.world.clock.now() + delay, std::move(call));
 }
 
-void TcpConnection::send(Verb verb, std::int64_t a, std::string bytes) {
-  if (on_end_) link_.send(socket_note(verb, id_, a, 0, std::move(bytes)));
-}
-
 void TcpConnection::fail(int error) {
-  send(Verb::kFailed, error);
+  send(socket_note::Failed{id_, error});
   end();
 }
 

@@ -12,6 +12,8 @@
 
 namespace plumbline::hosts {
 
+namespace socket_note = programs::supervisor::socket_note;
+
 // Joins one socket to a simulated stream, and adds the timers by which TCP finds a dead peer.
 class TcpConnection {
  public:
@@ -24,11 +26,13 @@ class TcpConnection {
   // An empty `node` stands for an address that no node has.
   void connect(NodeId node, sim::Route route);
   void adopt(std::unique_ptr<Stream> stream);
-  void take(const Note& note);
+  void take(const socket_note::Payload& payload);
+  void take(const socket_note::Finish& finish);
+  void take(const socket_note::Taken& taken);
+  void take(const socket_note::Timeouts& timeouts);
+  void take(const socket_note::Abort&) { end(); }
 
  private:
-  using Verb = programs::supervisor::SocketVerb;
-
   void read(Yield& yield);
   void write(Yield& yield);
   void finish_reading();
@@ -38,7 +42,10 @@ class TcpConnection {
   void keep_alive(std::int64_t unanswered);
   bool probe();
   void set_timer(TimerId& timer, Duration delay, UniqueFunction<void()> call);
-  void send(Verb verb, std::int64_t a = 0, std::string bytes = {});
+  template <class SocketNote>
+  void send(const SocketNote& note) {
+    if (on_end_) link_.send(socket_note::ToSupervisor::encode(note));
+  }
   void fail(int error);
   void end();
   sim::SimStream& stream() const { return static_cast<sim::SimStream&>(*stream_); }

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <sstream>
 #include <string_view>
 #include <utility>
 
@@ -27,28 +26,6 @@ std::string_view take_bytes(std::string_view& rest, std::size_t size) {
 }
 
 }  // namespace
-
-Note process_note(ProcessVerb verb, Note members) {
-  members.verb = static_cast<std::uint8_t>(verb);
-  return members;
-}
-
-bool has_verb(const Note& note, ProcessVerb verb) {
-  return note.topic == Note::Topic::kProcesses && ProcessVerb{note.verb} == verb;
-}
-
-std::string join_list(const std::vector<std::string>& words) {
-  std::string bytes;
-  for (const std::string& word : words) bytes.append(word) += '\0';
-  return bytes;
-}
-
-std::vector<std::string> split_list(const std::string& bytes) {
-  std::vector<std::string> words;
-  std::istringstream stream(bytes);
-  for (std::string word; std::getline(stream, word, '\0');) words.push_back(word);
-  return words;
-}
 
 void send_notes(int socket, const std::vector<Note>& notes) {
   std::string frame(sizeof(std::size_t), '\0');

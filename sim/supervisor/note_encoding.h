@@ -74,6 +74,14 @@ struct Vocabulary {
     return kReaders[note.verb](note.bytes);
   }
 
+  // REQUIRES: holds<Kind>(note).
+  template <class Kind>
+  static Kind decode_as(const Note& note) {
+    PLUMB_ASSERT(holds<Kind>(note), "a note of another kind");
+    std::string_view rest = note.bytes;
+    return take_field<Kind>(rest);
+  }
+
   template <class Kind>
   static bool holds(const Note& note) {
     return note.topic == kTopic && note.verb == verb_of<Kind>();

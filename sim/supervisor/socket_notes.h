@@ -3,9 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
-#include <utility>
 
-#include "sim/supervisor/host_protocol.h"
+#include "sim/supervisor/note_encoding.h"
 
 // The notes of Note::Topic::kSockets, and the addresses in them.
 namespace plumbline::programs::supervisor {
@@ -49,32 +48,72 @@ inline std::uint16_t ephemeral_port(std::uint64_t count) {
   return static_cast<std::uint16_t>(32'768 + count % 28'232);
 }
 
-// Each side passes on this many bytes of a connection before it needs kTaken.
+// Each side passes on this many bytes of a connection before it needs a note Taken.
 inline constexpr std::size_t kSocketBuffer = 1 << 20;
 
-// Note::id is a socket: odd if the simulator has accepted it, otherwise even.
-enum class SocketVerb : std::uint8_t {
-  // To the simulator.
-  kListen,     // at endpoint a; b is 1 while its queue is full
-  kConnect,    // from endpoint a to b; text is the number of the node there, or 0
-  kKeepalive,  // probe after a seconds, or never if 0, and then every b seconds
-  kPatience,   // give up after a probes, or after b milliseconds unless 0
-  kAbort,      // ends a listener, or resets a connection
-  // To the supervisor.
-  kConnected,
-  kAccepted,  // from endpoint a to b
-  kFailed,    // with errno a
-  // To both.
-  kBytes,
-  kTaken,     // a bytes have left the buffer
-  kFinish,    // after the last byte
-  kDatagram,  // with bytes, and otherwise like kConnect
-  kNoPort,    // the answer to a datagram that found no socket
+// A `socket` is odd if the simulator has accepted it, and otherwise even. A `node` is the one at
+// the address `to`, or 0 if there is none.
+namespace socket_note {
+
+// Repeated whenever `is_full` may have changed.
+struct Listen {
+  std::uint64_t socket;
+  Endpoint local;
+  bool is_full;
+};
+struct Connect {
+  std::uint64_t socket;
+  Endpoint from, to;
+  std::int64_t node;
+};
+struct Timeouts {
+  std::uint64_t socket;
+  int keepalive_idle_s;  // 0 without keepalive
+  int keepalive_interval_s;
+  int keepalive_probes;
+  int user_timeout_ms;  // 0 for the default
+};
+// Ends a listener, or resets a connection.
+struct Abort {
+  std::uint64_t socket;
 };
 
-inline Note socket_note(SocketVerb verb, std::uint64_t id, std::int64_t a = 0, std::int64_t b = 0,
-                        std::string bytes = {}) {
-  return {Note::Topic::kSockets, static_cast<std::uint8_t>(verb), id, a, b, {}, std::move(bytes)};
-}
+struct Connected {
+  std::uint64_t socket;
+};
+struct Accepted {
+  std::uint64_t socket;
+  Endpoint from, to;
+};
+struct Failed {
+  std::uint64_t socket;
+  int error;
+};
 
+struct Payload {
+  std::uint64_t socket;
+  std::string bytes;
+};
+// These bytes have left the buffer of the note's sender.
+struct Taken {
+  std::uint64_t socket;
+  std::size_t size;
+};
+// Follows the last Payload.
+struct Finish {
+  std::uint64_t socket;
+};
+struct Datagram {
+  Endpoint from, to;
+  std::string bytes = {};
+  bool is_refusal = false;  // it answers a datagram that found no socket
+  std::int64_t node = 0;
+};
+
+using ToSimulator = Vocabulary<Note::Topic::kSockets, Listen, Connect, Timeouts, Abort, Payload,
+                               Taken, Finish, Datagram>;
+using ToSupervisor = Vocabulary<Note::Topic::kSockets, Connected, Accepted, Failed, Payload, Taken,
+                                Finish, Datagram>;
+
+}  // namespace socket_note
 }  // namespace plumbline::programs::supervisor

@@ -5,8 +5,8 @@
 #include <optional>
 #include <utility>
 
-#include "sim/supervisor/host_protocol.h"
 #include "sim/supervisor/lines.h"
+#include "sim/supervisor/process_notes.h"
 #ifdef PLUMBLINE_TRACING
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/program.h"
@@ -50,14 +50,11 @@ int supervise_hosts() {
   const std::vector<Note> first = receive_notes(STDIN_FILENO);
   if (first.empty()) return 0;
 #ifdef PLUMBLINE_TRACING
-  return serve_hosts(first.front());
+  return serve_hosts(process_note::ToSupervisor::decode_as<process_note::Open>(first.front()));
 #else
-  send_notes(
-      STDIN_FILENO,
-      {process_note(
-          ProcessVerb::kStopped,
-          {.text = "cannot-trace",
-           .bytes = "this build is not for x86-64, or lacks libseccomp; use `plumbline real`"})});
+  const Stopped stopped{"cannot-trace",
+                        "this build is not for x86-64, or lacks libseccomp; use `plumbline real`"};
+  send_notes(STDIN_FILENO, {process_note::ToSimulator::encode(stopped)});
   return 1;
 #endif
 }

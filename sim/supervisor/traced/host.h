@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/supervisor/host_protocol.h"
+#include "sim/supervisor/process_notes.h"
 #include "sim/supervisor/traced/program.h"
 
 namespace plumbline::programs::supervisor {
@@ -31,6 +31,10 @@ class Model {
 struct Host {
   bool is_server() const { return node >= 1 && node <= servers; }
   std::string name() const { return is_server() ? "n" + std::to_string(node) : "clients"; }
+  template <class ProcessNote>
+  void send(const ProcessNote& note) {
+    notes.push_back(process_note::ToSimulator::encode(note));
+  }
 
   std::int64_t node;
   std::int64_t servers;
@@ -43,7 +47,7 @@ struct Host {
 };
 
 // hosts_loop.cc: answers `open` and each later step. Returns the exit status.
-int serve_hosts(const Note& open);
+int serve_hosts(const process_note::Open& open);
 
 // process_model.cc: commands.
 std::unique_ptr<Model> make_process_model(Host& host);

@@ -18,91 +18,83 @@ namespace {
 constexpr std::chrono::seconds kHangAfter(20);
 constexpr unsigned kStepsOnOneCore = 256;
 
-real::FolderView view_in(const Note& open) {
-  const std::vector<std::string> paths = split_list(open.text);
-  return paths.empty() ? real::FolderView() : real::FolderView{paths.at(0), paths.at(1)};
-}
+using process_note::BeginStep;
+using process_note::Open;
+using process_note::ToSimulator;
+using process_note::ToSupervisor;
 
 struct Incarnation {
-  Incarnation(const Note& open, const Note& step, std::uint64_t seed, Children& children)
-      : program(seed, children),
-        host{static_cast<std::int64_t>(step.id), open.a, split_list(open.bytes), program, seed} {
+  Incarnation(const Open& open, const BeginStep& step, std::uint64_t seed, Children& children)
+      : program(seed, children), host{step.node, open.servers, open.host_folders, program, seed} {
     program.host = &host;
-    program.set_clocks(step.a, step.b);
+    program.set_clocks(step.monotonic_ns, step.wall_ns);
     host.models.push_back(make_process_model(host));
     host.models.push_back(make_socket_model(host));
 
     host.models.push_back(make_file_model(host));
-    show_checkout(view_in(open));  // the host's own /tmp may have hidden it
+    show_checkout(open.view);  // the host's own /tmp may have hidden it
   }
 
   Program program;
   Host host;
 };
 
-Note done_note(const Host& host) {
+process_note::Done done_note(const Host& host) {
   std::optional<Nanos> first = host.program.next_deadline();
   for (const auto& model : host.models) {
     const std::optional<Nanos> deadline = model->next_deadline();
     if (deadline && (!first || deadline < first)) first = deadline;
   }
-  return process_note(ProcessVerb::kDone,
-                      {.id = host.program.hash_of_calls, .a = first.value_or(-1)});
-}
-
-Note stopped_note(const Stopped& stopped) {
-  return process_note(ProcessVerb::kStopped, {.text = stopped.kind, .bytes = stopped.text});
+  return {host.program.hash_of_calls, first};
 }
 
 class AllHosts {
  public:
-  explicit AllHosts(const Note& open) : open_(open) {}
+  explicit AllHosts(const Open& open) : open_(open) {}
 
   std::vector<Note> step(std::span<const Note> notes) {
-    const Note& step = notes.front();
-    const auto begins_with = [&](ProcessVerb verb) {
-      return notes.size() > 1 && has_verb(notes[1], verb);
-    };
+    const auto step = ToSupervisor::decode_as<BeginStep>(notes.front());
     children_.begin_step();
-    if (begins_with(ProcessVerb::kBoot)) {
-      boot(step, notes[1].id);
+    if (notes.size() > 1 && ToSupervisor::holds<process_note::Boot>(notes[1])) {
+      boot(step, ToSupervisor::decode_as<process_note::Boot>(notes[1]).seed);
       notes = notes.subspan(1);
     }
-    if (std::exchange(entered_, step.id) != step.id) namespaces_.at(step.id).enter();
-    Host& host = running_.at(step.id).host;
-    host.program.set_clocks(step.a, step.b);
-    if (begins_with(ProcessVerb::kShutDown)) return shut_down(host);
+    if (std::exchange(entered_, step.node) != step.node) namespaces_.at(step.node).enter();
+    Host& host = running_.at(step.node).host;
+    host.program.set_clocks(step.monotonic_ns, step.wall_ns);
+    if (notes.size() > 1 && ToSupervisor::holds<process_note::ShutDown>(notes[1]))
+      return shut_down(host);
     try {
       for (const Note& note : notes.subspan(1))
         host.models.at(static_cast<int>(note.topic))->take(note);
       host.program.run_threads();
-      host.notes.push_back(done_note(host));
+      host.send(done_note(host));
     } catch (const Stopped& stopped) {
       // How far a program gets in an endless step depends on the machine, so only its log counts.
       std::erase_if(host.notes,
-                    [](const Note& note) { return !has_verb(note, ProcessVerb::kLog); });
-      host.notes.push_back(stopped_note(stopped));
+                    [](const Note& note) { return !ToSimulator::holds<process_note::Log>(note); });
+      host.send(stopped);
     }
     for (std::string& path : std::exchange(host.program.new_inputs, {})) {
       host.notes.insert(host.notes.end() - 1,
-                        process_note(ProcessVerb::kMachineFile, {.text = std::move(path)}));
+                        ToSimulator::encode(process_note::MachineFile{std::move(path)}));
     }
     children_.end_step();
     return std::exchange(host.notes, {});
   }
 
  private:
-  void boot(const Note& step, std::uint64_t seed) {
-    namespaces_.erase(step.id);
+  void boot(const BeginStep& step, std::uint64_t seed) {
+    namespaces_.erase(step.node);
     shared_.enter_new_host();
-    const std::string root = namespaces_[entered_ = step.id].root();
-    Host& host = running_.try_emplace(step.id, open_, step, seed, children_).first->second.host;
-    host.notes.push_back(process_note(ProcessVerb::kRoot, {.text = root}));
+    const std::string root = namespaces_[entered_ = step.node].root();
+    Host& host = running_.try_emplace(step.node, open_, step, seed, children_).first->second.host;
+    host.send(process_note::Root{root});
   }
 
   std::vector<Note> shut_down(Host& host) {
     for (const auto& model : host.models) model->shut_down();
-    host.notes.push_back(done_note(host));
+    host.send(done_note(host));
     std::vector<Note> notes = std::exchange(host.notes, {});
     while (!host.program.threads.empty())
       host.program.remove_command(host.program.threads.begin()->second.command);
@@ -110,30 +102,30 @@ class AllHosts {
     return notes;
   }
 
-  const Note& open_;
+  const Open& open_;
   Children children_{kHangAfter, kStepsOnOneCore};
   Namespaces shared_;
-  std::map<std::uint64_t, Namespaces> namespaces_;  // also of hosts that are down, for their files
-  std::map<std::uint64_t, Incarnation> running_;
-  std::uint64_t entered_ = 0;
+  std::map<std::int64_t, Namespaces> namespaces_;  // also of hosts that are down, for their files
+  std::map<std::int64_t, Incarnation> running_;
+  std::int64_t entered_ = 0;
 };
 
 }  // namespace
 
-int serve_hosts(const Note& open) {
+int serve_hosts(const Open& open) {
   std::signal(SIGPIPE, SIG_IGN);
   try {
-    leave_machine(open.a);
-    show_checkout(view_in(open));
+    leave_machine(open.servers);
+    show_checkout(open.view);
     AllHosts hosts(open);
-    send_notes(STDIN_FILENO, {process_note(ProcessVerb::kDone)});
+    send_notes(STDIN_FILENO, {ToSimulator::encode(process_note::Done{})});
     for (std::vector<Note> notes; !(notes = receive_notes(STDIN_FILENO)).empty();)
       send_notes(STDIN_FILENO, hosts.step(notes));
     return 0;
   } catch (const Stopped& stopped) {
-    send_notes(STDIN_FILENO, {stopped_note(stopped)});
+    send_notes(STDIN_FILENO, {ToSimulator::encode(stopped)});
   } catch (const std::filesystem::filesystem_error& error) {
-    send_notes(STDIN_FILENO, {stopped_note({"cannot-start", error.what()})});
+    send_notes(STDIN_FILENO, {ToSimulator::encode(Stopped{"cannot-start", error.what()})});
   }
   return 1;
 }

@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 
 #include <map>
+#include <variant>
 
 #include "nodes/base/assert.h"
 #include "sim/supervisor/traced/calls.h"
@@ -25,27 +26,13 @@ class ProcessModel : public Model {
   }
 
   void take(const Note& note) override {
-    switch (ProcessVerb{note.verb}) {
-      case ProcessVerb::kEnvironment: next_ = {{}, split_list(note.bytes), note.text}; break;
-      case ProcessVerb::kLaunch: start(note); break;
-      case ProcessVerb::kInput:
-        program_.streams.standard.at(note.id).add_input(note.bytes);
-        unread_[note.id] += std::ssize(note.bytes);
-        break;
-      case ProcessVerb::kCloseInput: program_.streams.standard.at(note.id).end_input(); break;
-      case ProcessVerb::kSignal: program_.signal_command(note.id, static_cast<int>(note.a)); break;
-      default:
-        PLUMB_ASSERT(has_verb(note, ProcessVerb::kDrop));
-        program_.remove_command(note.id);
-        unread_.erase(note.id);
-    }
+    std::visit([this](const auto& one) { on(one); }, process_note::ToSupervisor::decode(note));
   }
 
   void settle() override {
     std::erase_if(unread_, [&](const auto& entry) {
       if (program_.streams.standard.at(entry.first).has_input()) return false;
-      host_.notes.push_back(
-          process_note(ProcessVerb::kInputRead, {.id = entry.first, .a = entry.second}));
+      host_.send(process_note::InputRead{entry.first, entry.second});
       return true;
     });
   }
@@ -63,22 +50,36 @@ class ProcessModel : public Model {
     return false;
   }
 
-  void start(const Note& note) {
-    next_.words = split_list(note.bytes);
-    next_.logs_stdout = note.b != 0;
+  void on(const process_note::Launch& launch) {
     try {
-      program_.start_command(note.id, next_, note.a);
+      program_.start_command(launch.command,
+                             {launch.words, launch.environment, launch.folder, launch.logs_stdout},
+                             launch.salt);
     } catch (const Stopped& stopped) {
-      if (stopped.kind != "cannot-start" || !program_.streams.standard.contains(note.id)) throw;
-      program_.pass_output(note.id, FileKind::kStderr, stopped.text + "\n");
-      host_.notes.push_back(
-          process_note(ProcessVerb::kEnded, {.id = note.id, .a = W_EXITCODE(127, 0)}));
+      if (stopped.kind != "cannot-start" || !program_.streams.standard.contains(launch.command))
+        throw;
+      program_.pass_output(launch.command, FileKind::kStderr, stopped.text + "\n");
+      host_.send(process_note::Ended{launch.command, W_EXITCODE(127, 0)});
     }
   }
+  void on(const process_note::Input& input) {
+    program_.streams.standard.at(input.command).add_input(input.bytes);
+    unread_[input.command] += std::ssize(input.bytes);
+  }
+  void on(const process_note::CloseInput& close) {
+    program_.streams.standard.at(close.command).end_input();
+  }
+  void on(const process_note::Signal& signal) {
+    program_.signal_command(signal.command, signal.number);
+  }
+  void on(const process_note::Drop& drop) {
+    program_.remove_command(drop.command);
+    unread_.erase(drop.command);
+  }
+  void on(const auto&) { PLUMB_ASSERT(false, "a note that frames a step stands within it"); }
 
   Host& host_;
   Program& program_;
-  Invocation next_;
   std::map<CommandId, std::int64_t> unread_;  // bytes of input since its pipe was last empty
 };
 

@@ -101,8 +101,8 @@ void Program::pass_output(CommandId command, FileKind stream, std::string bytes)
   const bool is_log = stream == FileKind::kStderr;
   if (host == nullptr)
     return is_log ? write_all(STDERR_FILENO, bytes) : streams.standard.at(0).add_output(bytes);
-  host->notes.push_back(process_note(is_log ? ProcessVerb::kLog : ProcessVerb::kOutput,
-                                     {.id = command, .bytes = std::move(bytes)}));
+  if (is_log) return host->send(process_note::Log{command, std::move(bytes)});
+  host->send(process_note::Output{command, std::move(bytes)});
 }
 
 void Program::run(const Step& step) {
@@ -317,7 +317,7 @@ void Program::end_command(CommandId command, int status) const {
                       : fmt::format("the program was killed by signal {} ({})", WTERMSIG(status),
                                     ::strsignal(WTERMSIG(status)))};
   }
-  host->notes.push_back(process_note(ProcessVerb::kEnded, {.id = command, .a = status}));
+  host->send(process_note::Ended{command, status});
 }
 
 void Program::end_process(ThreadId process, int status) {

@@ -57,7 +57,7 @@ Word send_datagram(const SocketCall& call) {
   } else {
     const auto [from, to] = network.route(socket, destination_of(call));
     if (to.ip == kSubnet + 255) throw refused("send to a broadcast address", "list the peers");
-    network.send_to_node(socket_note(SocketVerb::kDatagram, 0, from.pack(), to.pack(), bytes));
+    network.send_datagram({from, to, bytes});
   }
   return bytes.size();
 }

@@ -6,12 +6,11 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <variant>
 #include <vector>
 
 namespace plumbline::programs::supervisor {
 namespace {
-
-using Verb = SocketVerb;
 
 // About what Linux's default buffer holds of small datagrams.
 constexpr std::size_t kDatagramsMax = 256;
@@ -86,7 +85,7 @@ void Network::listen(IpSocket& socket, std::size_t backlog) {
 }
 
 void Network::announce(const IpSocket& listener) {
-  send(socket_note(Verb::kListen, listener.id, listener.local.pack(), is_full(listener)));
+  send(socket_note::Listen{listener.id, listener.local, is_full(listener)});
 }
 
 std::pair<Endpoint, Endpoint> Network::route(IpSocket& socket, Endpoint to) {
@@ -101,24 +100,26 @@ std::pair<Endpoint, Endpoint> Network::route(IpSocket& socket, Endpoint to) {
   return {from, to};
 }
 
-void Network::send_to_node(Note note) {
-  const Endpoint to = Endpoint::unpack(note.b);
+std::int64_t Network::node_at(Endpoint to) const {
   std::int64_t node = to.ip - kSubnet <= host_.servers ? to.ip - kSubnet : 0;
   if (is_own(to.ip)) node = host_.node;
   const bool is_for_client = to.ip == kClientsIp || (is_own(to.ip) && !host_.is_server());
   if (is_for_client && client_at_port.contains(to.port)) node = client_at_port[to.port];
-  if (node == host_.node && static_cast<Verb>(note.verb) != Verb::kConnect)
-    return on_datagram(note);
-  note.text = std::to_string(node);
-  send(std::move(note));
+  return node;
+}
+
+void Network::send_datagram(socket_note::Datagram datagram) {
+  datagram.node = node_at(datagram.to);
+  if (datagram.node == host_.node) return on(datagram);
+  send(datagram);
 }
 
 void Network::send_timeouts(const IpSocket& socket) {
   if (socket.state != IpSocket::kConnecting && socket.state != IpSocket::kConnected) return;
   const auto tcp = [&](int name) { return socket.option(SOL_TCP, name); };
   const int idle = socket.option(SOL_SOCKET, SO_KEEPALIVE) ? tcp(TCP_KEEPIDLE) : 0;
-  send(socket_note(Verb::kPatience, socket.id, tcp(TCP_KEEPCNT), tcp(TCP_USER_TIMEOUT)));
-  send(socket_note(Verb::kKeepalive, socket.id, idle, tcp(TCP_KEEPINTVL)));
+  send(socket_note::Timeouts{socket.id, idle, tcp(TCP_KEEPINTVL), tcp(TCP_KEEPCNT),
+                             tcp(TCP_USER_TIMEOUT)});
 }
 
 // The copy has the size that FIONREAD must report.
@@ -156,19 +157,13 @@ IpSocket* Network::receiver_of(int type, Endpoint from, Endpoint to) const {
 }
 
 void Network::take(const Note& note) {
-  switch (static_cast<Verb>(note.verb)) {
-    case Verb::kAccepted:
-      return on_accepted(note.id, Endpoint::unpack(note.a), Endpoint::unpack(note.b));
-    case Verb::kDatagram:
-    case Verb::kNoPort: return on_datagram(note);
-    default:
-      if (active_.contains(note.id)) on_connection_note(*active_.at(note.id), note);
-  }
+  std::visit([this](const auto& one) { on(one); }, socket_note::ToSupervisor::decode(note));
 }
 
-void Network::on_accepted(std::uint64_t id, Endpoint from, Endpoint to) {
+void Network::on(const socket_note::Accepted& accepted) {
+  const auto [id, from, to] = accepted;
   IpSocket* const listener = receiver_of(SOCK_STREAM, from, to);
-  if (listener == nullptr) return send(socket_note(Verb::kAbort, id));
+  if (listener == nullptr) return send(socket_note::Abort{id});
   IpSocket& socket = add(id, listener->family, SOCK_STREAM);
   socket.state = IpSocket::kConnected;
   socket.local = to;
@@ -179,13 +174,14 @@ void Network::on_accepted(std::uint64_t id, Endpoint from, Endpoint to) {
   enqueue(*listener, {from, {}, &socket});
 }
 
-void Network::on_datagram(const Note& note) {
+void Network::on(const socket_note::Datagram& datagram) {
   poll();
-  const Endpoint from = Endpoint::unpack(note.a);
-  IpSocket* const socket = receiver_of(SOCK_DGRAM, from, Endpoint::unpack(note.b));
-  if (static_cast<Verb>(note.verb) == Verb::kDatagram) {
-    if (socket == nullptr) return send_to_node(socket_note(Verb::kNoPort, 0, note.b, note.a));
-    if (socket->queue.size() < kDatagramsMax) enqueue(*socket, {from, note.bytes});
+  const Endpoint from = datagram.from;
+  IpSocket* const socket = receiver_of(SOCK_DGRAM, from, datagram.to);
+  if (!datagram.is_refusal) {
+    if (socket == nullptr)
+      return send_datagram({.from = datagram.to, .to = from, .is_refusal = true});
+    if (socket->queue.size() < kDatagramsMax) enqueue(*socket, {from, datagram.bytes});
   } else if (socket != nullptr && socket->peer == from) {
     socket->error = ECONNREFUSED;
     if (socket->queue.empty()) socket->end.send(".");  // ends a poll
@@ -193,25 +189,31 @@ void Network::on_datagram(const Note& note) {
   }
 }
 
-void Network::on_connection_note(IpSocket& socket, const Note& note) {
-  switch (static_cast<Verb>(note.verb)) {
-    case Verb::kConnected: socket.state = IpSocket::kConnected; [[fallthrough]];
-    case Verb::kTaken:
-      socket.unsent -= note.a;
-      if (socket.unsent < kSocketBuffer) socket.end.unplug();
-      return wake();
-    case Verb::kBytes:
-      if (socket.is_closed) return abort(socket);
-      socket.inbox += note.bytes;
-      return flush(socket);
-    case Verb::kFinish: socket.peer_has_finished = true; return flush(socket);
-    default: return on_failure(socket, static_cast<int>(note.a));
-  }
+void Network::on(IpSocket& socket, const socket_note::Connected&) {
+  socket.state = IpSocket::kConnected;
+  on(socket, socket_note::Taken{socket.id, 0});
 }
 
-void Network::on_failure(IpSocket& socket, int error) {
+void Network::on(IpSocket& socket, const socket_note::Taken& taken) {
+  socket.unsent -= taken.size;
+  if (socket.unsent < kSocketBuffer) socket.end.unplug();
+  wake();
+}
+
+void Network::on(IpSocket& socket, const socket_note::Payload& payload) {
+  if (socket.is_closed) return abort(socket);
+  socket.inbox += payload.bytes;
+  flush(socket);
+}
+
+void Network::on(IpSocket& socket, const socket_note::Finish&) {
+  socket.peer_has_finished = true;
+  flush(socket);
+}
+
+void Network::on(IpSocket& socket, const socket_note::Failed& failed) {
   const bool is_after_end = socket.peer_has_finished && socket.inbox.empty();
-  retire(socket, error == ECONNRESET && is_after_end ? EPIPE : error);
+  retire(socket, failed.error == ECONNRESET && is_after_end ? EPIPE : failed.error);
 }
 
 void Network::flush(IpSocket& socket) {
@@ -220,7 +222,7 @@ void Network::flush(IpSocket& socket) {
     const std::size_t count = socket.end.send(socket.inbox);
     if (count == 0) return;
     socket.inbox.erase(0, count);
-    send(socket_note(Verb::kTaken, socket.id, static_cast<std::int64_t>(count)));
+    send(socket_note::Taken{socket.id, count});
   }
   if (socket.inbox.empty() && socket.peer_has_finished)
     socket.has_finished ? retire(socket) : socket.end.finish();
@@ -228,13 +230,13 @@ void Network::flush(IpSocket& socket) {
 }
 
 void Network::finish(IpSocket& socket) {
-  if (!std::exchange(socket.has_finished, true)) send(socket_note(Verb::kFinish, socket.id));
+  if (!std::exchange(socket.has_finished, true)) send(socket_note::Finish{socket.id});
   socket.end.unplug();
   flush(socket);
 }
 
 void Network::abort(IpSocket& socket, int error) {
-  send(socket_note(Verb::kAbort, socket.id));
+  send(socket_note::Abort{socket.id});
   for (const Arrival& arrival : std::exchange(socket.queue, {})) {
     if (arrival.connection != nullptr) abort(*arrival.connection);
   }

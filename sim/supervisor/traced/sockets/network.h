@@ -72,9 +72,13 @@ class Network {
   // Binds the socket if it has no port, and returns the source and the destination of its packets.
   std::pair<Endpoint, Endpoint> route(IpSocket& socket, Endpoint to);
 
-  void send(Note note) { host_.notes.push_back(std::move(note)); }
-  // For a note whose `b` is an endpoint.
-  void send_to_node(Note note);
+  template <class SocketNote>
+  void send(const SocketNote& note) {
+    host_.notes.push_back(socket_note::ToSimulator::encode(note));
+  }
+  // The node that receives what is sent to `to`, or 0.
+  std::int64_t node_at(Endpoint to) const;
+  void send_datagram(socket_note::Datagram datagram);
   void send_timeouts(const IpSocket& socket);
   void enqueue(IpSocket& socket, Arrival arrival);
   void dequeue(IpSocket& socket, int theirs);
@@ -89,10 +93,17 @@ class Network {
   IpSocket& add(std::uint64_t id, int family, int type);
   bool is_in_use(const IpSocket& socket, Endpoint local, bool may_share) const;
   IpSocket* receiver_of(int type, Endpoint from, Endpoint to) const;
-  void on_accepted(std::uint64_t id, Endpoint from, Endpoint to);
-  void on_datagram(const Note& note);
-  void on_connection_note(IpSocket& socket, const Note& note);
-  void on_failure(IpSocket& socket, int error);
+  void on(const socket_note::Accepted& accepted);
+  void on(const socket_note::Datagram& datagram);
+  // A note about a connection may cross the note that has ended it.
+  void on(const auto& note) {
+    if (active_.contains(note.socket)) on(*active_.at(note.socket), note);
+  }
+  void on(IpSocket& socket, const socket_note::Connected& connected);
+  void on(IpSocket& socket, const socket_note::Taken& taken);
+  void on(IpSocket& socket, const socket_note::Payload& payload);
+  void on(IpSocket& socket, const socket_note::Finish& finish);
+  void on(IpSocket& socket, const socket_note::Failed& failed);
   void on_close(IpSocket& socket, bool has_unread);
   void flush(IpSocket& socket);
   void show_first(const IpSocket& socket);

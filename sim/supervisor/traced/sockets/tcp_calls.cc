@@ -47,7 +47,7 @@ void begin_connect(const SocketCall& call, const Borrowed& theirs) {
   socket.state = IpSocket::kConnecting;
   socket.is_connect_pending = true;
   socket.end.plug(theirs);
-  call.network.send_to_node(socket_note(SocketVerb::kConnect, socket.id, from.pack(), to.pack()));
+  call.network.send(socket_note::Connect{socket.id, from, to, call.network.node_at(to)});
   call.network.send_timeouts(socket);
 }
 
@@ -157,7 +157,7 @@ Word pass_on(const SocketCall& call, std::string bytes) {
   IpSocket& socket = call.socket;
   const Word size = bytes.size();
   if (size == 0) return 0;
-  call.network.send(socket_note(SocketVerb::kBytes, socket.id, 0, 0, std::move(bytes)));
+  call.network.send(socket_note::Payload{socket.id, std::move(bytes)});
   socket.unsent += size;
   if (socket.unsent >= kSocketBuffer) socket.end.plug(call.borrow());
   return size;

@@ -1,0 +1,92 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "real/inputs/folder_view.h"
+#include "sim/supervisor/lines.h"
+#include "sim/supervisor/note_encoding.h"
+
+// The notes of Note::Topic::kProcesses: they frame each step, and control the commands of a host.
+//
+// A run is one Open, and then steps. A step begins with BeginStep. Boot follows that in the first
+// step of an incarnation, and ShutDown in its last. Each answer ends with Done or Stopped, and
+// nothing follows Stopped.
+namespace plumbline::programs::supervisor::process_note {
+
+struct Open {
+  std::int64_t servers;
+  real::FolderView view;
+  std::vector<std::string> host_folders;
+};
+struct BeginStep {
+  std::int64_t node;
+  std::int64_t monotonic_ns;
+  std::int64_t wall_ns;
+};
+struct Boot {
+  std::uint64_t seed;
+};
+struct ShutDown {};
+struct Launch {
+  std::uint64_t command;
+  std::uint64_t salt;  // decides the ids of its processes
+  std::vector<std::string> words;
+  std::vector<std::string> environment;
+  std::string folder;
+  bool logs_stdout;
+};
+struct Input {
+  std::uint64_t command;
+  std::string bytes;
+};
+struct CloseInput {
+  std::uint64_t command;
+};
+struct Signal {
+  std::uint64_t command;
+  int number;
+};
+// Kills the processes of the command.
+struct Drop {
+  std::uint64_t command;
+};
+
+using ToSupervisor = Vocabulary<Note::Topic::kProcesses, Open, BeginStep, Boot, ShutDown, Launch,
+                                Input, CloseInput, Signal, Drop>;
+
+// Where the simulator finds the host's files.
+struct Root {
+  std::string path;
+};
+struct Output {
+  std::uint64_t command;
+  std::string bytes;
+};
+struct Log {
+  std::uint64_t command;
+  std::string bytes;
+};
+struct InputRead {
+  std::uint64_t command;
+  std::int64_t size;
+};
+struct Ended {
+  std::uint64_t command;
+  int status;  // as waitpid gives it
+};
+// A program has used this path; see traced/inputs.h.
+struct MachineFile {
+  std::string path;
+};
+struct Done {
+  std::uint64_t hash_of_calls = 0;
+  std::optional<std::int64_t> next_deadline_ns = {};
+};
+
+using ToSimulator = Vocabulary<Note::Topic::kProcesses, Root, Output, Log, InputRead, Ended,
+                               MachineFile, Done, Stopped>;
+
+}  // namespace plumbline::programs::supervisor::process_note

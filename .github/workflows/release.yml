@@ -10,7 +10,10 @@ permissions:
 jobs:
   packages:
     runs-on: ubuntu-latest
-    container: debian:12
+    container:
+      image: debian:12
+      # With these, `doctor` can boot a simulated host. nightly.yml gives the reason for each.
+      options: --security-opt seccomp=unconfined --security-opt apparmor=unconfined --cap-add SYS_ADMIN
     steps:
       # Without Git, the checkout would lack the commit, from which the packages take their version and times.
       - run: apt-get update && apt-get install -y ca-certificates gh git && git config --system safe.directory "$GITHUB_WORKSPACE"
@@ -23,7 +26,7 @@ jobs:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
       - run: ./dev packages
-      - run: tar -xf out/packages/*.tar.gz -C /tmp && cd /tmp/plumbline-*-linux-* && bin/plumbline doctor
+      - run: tar -xf out/packages/*.tar.gz -C /tmp && cd /tmp/plumbline-*-linux-* && bin/plumbline doctor && bin/plumbline doctor --server
       - env:
           GH_TOKEN: ${{ github.token }}
         run: |

@@ -7,9 +7,10 @@ on:
   workflow_dispatch:
 
 env:
-  # Set the variable PLUMBLINE_ARCHIVE of your repository to the URL of Plumbline's archive. Without it, the folder
-  # packages/ must have the Debian packages, or the image must have libplumbline-dev.
-  PLUMBLINE_ARCHIVE: ${{ vars.PLUMBLINE_ARCHIVE }}
+  # Put the URL of Plumbline's archive between the quotes. The repository's variable overrides it, but a pull request
+  # from a fork gets no variables.
+  # Without a URL, the folder packages/ must have the Debian packages, or the image must have libplumbline-dev.
+  PLUMBLINE_ARCHIVE: ${{ vars.PLUMBLINE_ARCHIVE || '' }}
   BUILD: cmake -B build -DCMAKE_BUILD_TYPE=Release && cmake --build build
   PROGRAM: build/lock-service
   SCENARIOS: scenarios
@@ -25,8 +26,9 @@ jobs:
     runs-on: ubuntu-latest
     container:
       image: debian:12
-      # Only `sim --bin` needs this: Docker's default profile keeps addresses random.
-      options: --security-opt seccomp=unconfined
+      # `sim --bin` needs the first option, because Docker's default profile keeps addresses random. `sim --server`
+      # needs all three: AppArmor forbids mount, and Ubuntu restricts the user namespaces of unprivileged processes.
+      options: --security-opt seccomp=unconfined --security-opt apparmor=unconfined --cap-add SYS_ADMIN
     steps:
       - uses: actions/checkout@v5
       - run: if [ -n "$PLUMBLINE_ARCHIVE" ]; then apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake curl g++ make && curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi

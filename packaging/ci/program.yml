@@ -3,9 +3,10 @@ name: plumbline
 on: [push, pull_request]
 
 env:
-  # Set the variable PLUMBLINE_ARCHIVE of your repository to the URL of Plumbline's archive. Without it, the folder
-  # packages/ must have the Debian packages, or the image must have plumbline.
-  PLUMBLINE_ARCHIVE: ${{ vars.PLUMBLINE_ARCHIVE }}
+  # Put the URL of Plumbline's archive between the quotes. The repository's variable overrides it, but a pull request
+  # from a fork gets no variables.
+  # Without a URL, the folder packages/ must have the Debian packages, or the image must have plumbline.
+  PLUMBLINE_ARCHIVE: ${{ vars.PLUMBLINE_ARCHIVE || '' }}
   RUNTIME: "@RUNTIME@"
   BUILD: "@BUILD@"
   NODE: "@NODE@"

@@ -93,7 +93,6 @@ Status try_each_store(Doctor& doctor, const Program& program) {
   return {};
 }
 
-// Only unchanged programs have these needs, so a machine without them is still healthy.
 reports::Json report_needs(const Doctor& doctor, const std::vector<programs::MachineNeed>& needs) {
   reports::Json rows = reports::Json::array();
   for (const programs::MachineNeed& need : needs) {
@@ -107,8 +106,7 @@ reports::Json report_needs(const Doctor& doctor, const std::vector<programs::Mac
   return rows;
 }
 
-Exit run_doctor(const Program& program, const std::string& format, const ProbeMachine& probe) {
-  Doctor doctor{.is_json = format == "json"};
+void check_for_stores(Doctor& doctor, const Program& program) {
   doctor.say(true, std::to_string(scenarios::usable_processors()) + " processors", "");
   struct statvfs disk {};
   const bool known = ::statvfs(".", &disk) == 0;
@@ -125,24 +123,47 @@ Exit run_doctor(const Program& program, const std::string& format, const ProbeMa
              "was not found; start plumbline in the source directory, or name scenario files");
   if (const Status tried = try_each_store(doctor, program); !tried)
     doctor.say(false, "no seed has run", tried.error().detail);
-  const reports::Json needs = report_needs(doctor, probe());
+}
+
+struct DoctorOptions {
+  std::string format;
+  bool is_for_server = false;
+};
+
+Exit run_doctor(const Program& program, const DoctorOptions& options, const ProbeMachine& probe) {
+  Doctor doctor{.is_json = options.format == "json"};
+  if (!options.is_for_server) check_for_stores(doctor, program);
+  const std::vector<programs::MachineNeed> needs = probe();
+  const reports::Json rows = report_needs(doctor, needs);
+  // Only unchanged programs have these needs, so a machine without them is otherwise healthy.
+  const auto is_missing = [](const auto& need) { return need.is_essential && !need.is_met; };
+  if (options.is_for_server) doctor.healthy = std::ranges::none_of(needs, is_missing);
   if (doctor.is_json)
-    print_json({{"healthy", doctor.healthy}, {"checks", doctor.checks}, {"programs", needs}});
+    print_json({{"healthy", doctor.healthy}, {"checks", doctor.checks}, {"programs", rows}});
   return doctor.healthy ? Exit::kPassed : Exit::kInfrastructure;
+}
+
+CLI::App* add_command(CLI::App& app, Program& program,
+                      const std::shared_ptr<DoctorOptions>& options, const ProbeMachine& probe) {
+  CLI::App* command = app.add_subcommand("doctor", "Check whether this machine can run plumbline");
+  add_format_option(*command, options->format);
+  command->callback(
+      [options, probe, &program] { program.exit = run_doctor(program, *options, probe); });
+  return command;
 }
 
 }  // namespace
 
 void add_doctor(CLI::App& app, Program& program) {
-  add_doctor_with(app, program, [] { return std::vector<programs::MachineNeed>(); });
+  add_command(app, program, std::make_shared<DoctorOptions>(),
+              [] { return std::vector<programs::MachineNeed>(); });
 }
 
 void add_doctor_with(CLI::App& app, Program& program, const ProbeMachine& probe) {
-  CLI::App* command = app.add_subcommand("doctor", "Check whether this machine can run plumbline");
-  auto format = std::make_shared<std::string>();
-  add_format_option(*command, *format);
-  command->callback(
-      [format, probe, &program] { program.exit = run_doctor(program, *format, probe); });
+  const auto options = std::make_shared<DoctorOptions>();
+  add_command(app, program, options, probe)
+      ->add_flag("--server", options->is_for_server,
+                 "check only what `sim --server` needs, and exit with status 3 if it cannot run");
 }
 
 }  // namespace plumbline::cli

@@ -32,6 +32,7 @@ constexpr ProjectFile kServerFiles[] = {
     {"examples/servers/toy/server.sh", "server.sh"},
     {"examples/servers/toy/client.py", "client.py"},
     {"examples/servers/toy/toy_server.py", "toy_server.py"},
+    {"packaging/ci/server.yml", ".github/workflows/plumbline.yml"},
 };
 
 struct Language {
@@ -48,7 +49,21 @@ const std::map<std::string, Language> kLanguages = {
 constexpr ProjectFile kPipelineOfNode = {"packaging/ci/program.yml",
                                          ".github/workflows/plumbline.yml"};
 
-std::string fill_in(std::string text, const Language& language) {
+struct NewOptions {
+  std::string folder;
+  std::string format;
+  bool is_server = false;
+  std::string language;
+  std::string archive;
+};
+
+// The URL goes between quotes into an expression of a workflow.
+std::string problem_of_archive(const std::string& url) {
+  if (url.find("://") != url.npos && url.find_first_of(" \t\r\n'{}") == url.npos) return {};
+  return "needs a URL without spaces, quotes and braces, such as https://example.org/a.tar.gz";
+}
+
+std::string fill_in(std::string text, const Language& language, const std::string& archive) {
   const auto replace = [&](std::string_view mark, const std::string& value) {
     if (const std::size_t at = text.find(mark); at != text.npos)
       text.replace(at, mark.size(), value);
@@ -56,12 +71,13 @@ std::string fill_in(std::string text, const Language& language) {
   replace("@RUNTIME@", language.runtime);
   replace("@BUILD@", language.build);
   replace("@NODE@", language.node);
+  replace("vars.PLUMBLINE_ARCHIVE || ''", "vars.PLUMBLINE_ARCHIVE || '" + archive + "'");
   return text;
 }
 
 // REQUIRES: the folder is empty or absent. It is so again after an error.
 Status write_project(const fs::path& folder, std::span<const ProjectFile> sources,
-                     const Language& language) {
+                     const Language& language, const std::string& archive) {
   std::error_code error;
   const bool existed = fs::exists(folder, error);
   Status written;
@@ -73,7 +89,7 @@ Status write_project(const fs::path& folder, std::span<const ProjectFile> source
       break;
     }
     fs::create_directories((folder / name).parent_path(), error);
-    written = replace_file(folder / name, fill_in(*text, language));
+    written = replace_file(folder / name, fill_in(*text, language, archive));
     if (!written) break;
     if (text->starts_with("#!"))
       fs::permissions(folder / name, fs::perms::owner_exec, fs::perm_options::add, error);
@@ -85,8 +101,8 @@ Status write_project(const fs::path& folder, std::span<const ProjectFile> source
   return written;
 }
 
-Exit run_new(const std::string& folder, const std::string& format, bool is_server,
-             const std::string& language) {
+Exit run_new(const NewOptions& options) {
+  const auto& [folder, format, is_server, language, archive] = options;
   std::span<const ProjectFile> sources = kProjectFiles;
   if (is_server) sources = kServerFiles;
   const Language chosen = language.empty() ? Language{} : kLanguages.at(language);
@@ -99,7 +115,7 @@ Exit run_new(const std::string& folder, const std::string& format, bool is_serve
     complain(reports::shell_word(folder) + " is not an empty folder; name a new one");
     return Exit::kUsage;
   }
-  if (const Status written = write_project(folder, sources, chosen); !written) {
+  if (const Status written = write_project(folder, sources, chosen, archive); !written) {
     complain(written.error().detail);
     return Exit::kInfrastructure;
   }
@@ -121,8 +137,11 @@ Exit run_new(const std::string& folder, const std::string& format, bool is_serve
     print_text(
         "%s has a script and a client for a toy server. Try them, then put in your server:\n\n"
         "  cd %s\n  sudo plumbline real --server server.sh --workload set --time 10\n"
-        "  sudo BUG=loses-tail plumbline real --server server.sh --workload set --time 10\n",
+        "  sudo BUG=loses-tail plumbline real --server server.sh --workload set --time 10\n"
+        "  BUG=loses-tail plumbline sim --server server.sh --workload set --time 10\n",
         word.c_str(), word.c_str());
+    if (archive.empty())
+      print_text("\nFor CI, put the URL of Plumbline's archive into %s.\n", sources.back().second);
     return Exit::kPassed;
   }
   print_text(
@@ -136,20 +155,22 @@ Exit run_new(const std::string& folder, const std::string& format, bool is_serve
 }  // namespace
 
 void add_new(CLI::App& app, Program& program) {
-  auto folder = std::make_shared<std::string>();
-  auto format = std::make_shared<std::string>();
+  const auto options = std::make_shared<NewOptions>();
   CLI::App* command = app.add_subcommand("new", "Write a project that tests a service of your own");
-  command->add_option("DIR", *folder, "a new or empty folder")->required();
-  add_format_option(*command, *format);
-  auto is_server = std::make_shared<bool>();
-  command->add_flag("--server", *is_server, "write a script and a client for `real --server`");
-  auto language = std::make_shared<std::string>();
-  command->add_option("--language", *language, "write a node for `sim --bin` in this language")
+  command->add_option("DIR", options->folder, "a new or empty folder")->required();
+  add_format_option(*command, options->format);
+  command->add_flag("--server", options->is_server,
+                    "write a script and a client for `sim --server` and `real --server`");
+  command
+      ->add_option("--language", options->language, "write a node for `sim --bin` in this language")
       ->check(CLI::IsMember({"python", "node", "go"}))
       ->excludes("--server");
-  command->callback([folder, format, is_server, language, &program] {
-    program.exit = run_new(*folder, *format, *is_server, *language);
-  });
+  command
+      ->add_option("--archive", options->archive,
+                   "the URL of Plumbline's archive, which the workflows for GitHub install")
+      ->type_name("URL")
+      ->check(problem_of_archive);
+  command->callback([options, &program] { program.exit = run_new(*options); });
 }
 
 }  // namespace plumbline::cli

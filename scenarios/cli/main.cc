@@ -11,13 +11,14 @@
 #include "scenarios/procedures/system.h"
 #include "scenarios/programs/child.h"
 #include "scenarios/programs/program_system.h"
-#include "sim/supervisor/supervisor.h"
 #include "scenarios/servers/server_system.h"
 #include "scenarios/stores/controller/controller_system.h"
 #include "scenarios/stores/etcd/mvcc_system.h"
 #include "scenarios/stores/map/map_system.h"
 #include "scenarios/stores/partition/partition_system.h"
 #include "scenarios/stores/ring/ring_system.h"
+#include "sim/hosts/trial_boot.h"
+#include "sim/supervisor/supervisor.h"
 
 int main(int argc, char** argv) {
   using namespace plumbline::cli;
@@ -50,7 +51,7 @@ int main(int argc, char** argv) {
   const auto add_full_doctor = +[](CLI::App& app, Program& self) {
     add_doctor_with(app, self, [] {
       auto needs = plumbline::programs::probe_machine();
-      needs.push_back(plumbline::programs::probe_namespaces());
+      needs.push_back(plumbline::hosts::probe_hosts());
       return needs;
     });
   };

@@ -55,9 +55,7 @@ Status check_machine(const scenarios::ProgramSpec& program) {
   for (const MachineNeed& need : probe_machine()) {
     if (need.is_essential && !need.is_met) return Error{Errc::kInvalid, lacks};
   }
-  static bool has_noted = false;
-  if (!std::exchange(has_noted, true))
-    std::fprintf(stderr, "note: some programs do not repeat here, because %s\n", lacks.c_str());
+  note_lacks_of_machine(program);
   return {};
 }
 
@@ -97,6 +95,13 @@ std::string lacks_of_machine(const scenarios::ProgramSpec& program) {
             need.remedy;
   }
   return text;
+}
+
+void note_lacks_of_machine(const scenarios::ProgramSpec& program) {
+  static bool has_noted = false;
+  const std::string lacks = lacks_of_machine(program);
+  if (!lacks.empty() && !std::exchange(has_noted, true))
+    std::fprintf(stderr, "note: some programs do not repeat here, because %s\n", lacks.c_str());
 }
 
 Trial try_node(scenarios::Scenario scenario, scenarios::ProgramSpec& program) {

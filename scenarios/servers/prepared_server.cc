@@ -17,6 +17,7 @@
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/servers/host_commands.h"
 #include "scenarios/servers/variables.h"
+#include "sim/hosts/trial_boot.h"
 
 namespace plumbline::servers {
 namespace {
@@ -68,8 +69,11 @@ Result<std::string> output_on_host(hosts::Options options, real::Inputs* inputs,
       .output = "inspection"};
   options.servers = 1;
   Errands errands;
-  if (const Status ran = errands.run(std::move(options), {{node, errand}}, seconds(60)); !ran)
-    return Error{Errc::kUnsupported, "cannot run: " + ran.error().detail};
+  if (const Status ran = errands.run(std::move(options), {{node, errand}}, seconds(60)); !ran) {
+    const programs::MachineNeed& machine = hosts::probe_hosts();
+    return Error{Errc::kUnsupported,
+                 "cannot run: " + (machine.is_met ? ran.error().detail : machine.remedy)};
+  }
   inputs->merge(errands.commands->hosts().inputs());
   if (errands.has_succeeded(node)) return errands.commands->logs().at(errand.output);
   return Error{Errc::kInvalid, "its first commands fail or do not end" +

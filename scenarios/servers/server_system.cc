@@ -100,6 +100,7 @@ class Preparations {
       return entry ? programs::Trial{entry->works, entry->inputs} : programs::Trial{entry.error()};
     };
     if (Status works = programs::settle_program(program, origin, try_server); !works) return works;
+    programs::note_lacks_of_machine(program);
     for (std::int64_t nodes = scenario.cluster.nodes.low; nodes <= scenario.cluster.nodes.high;
          ++nodes) {
       const Result<Entry> entry = of(scenario, nodes);

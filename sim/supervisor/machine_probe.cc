@@ -1,8 +1,12 @@
 #include "sim/supervisor/machine_probe.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <fstream>
+#include <sstream>
+#include <utility>
 
 #ifdef PLUMBLINE_TRACING
 #include <asm/prctl.h>
@@ -15,8 +19,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-
-#include "sim/supervisor/traced/namespaces.h"
 #endif
 
 namespace plumbline::programs {
@@ -61,6 +63,53 @@ std::vector<MachineNeed> try_needs() {
 }
 #endif
 
+// Empty if the file is absent, as on a kernel without that setting.
+std::string read_setting(const std::string& path) {
+  std::ostringstream text;
+  text << std::ifstream(path).rdbuf();
+  return text.str();
+}
+
+bool is_old_kernel(const std::string& proc) {
+  std::istringstream release(read_setting(proc + "/sys/kernel/osrelease"));
+  std::pair<int, int> version;
+  char dot = 0;
+  return release >> version.first >> dot >> version.second && version < std::pair(5, 12);
+}
+
+// A process cannot read the rules of its filter or its profile, so each one counts as an obstacle.
+std::vector<std::string> missing_options(const std::string& proc) {
+  std::vector<std::string> options;
+  if (read_setting(proc + "/self/status").find("\nSeccomp:\t2") != std::string::npos)
+    options.emplace_back("--security-opt seccomp=unconfined");
+  // Docker's profile allows a user namespace, and forbids mount. Ubuntu's sysctl applies the
+  // profile unprivileged_userns to a process that has created a namespace.
+  const std::string profile = read_setting(proc + "/self/attr/apparmor/current");
+  if (profile.find("(enforce)") != std::string::npos && !profile.starts_with("unprivileged_userns"))
+    options.emplace_back("--security-opt apparmor=unconfined");
+  return options;
+}
+
+std::vector<std::string> missing_sysctls(const std::string& proc) {
+  constexpr struct {
+    const char* name;
+    int forbids, allows;
+  } kSettings[] = {{"user.max_user_namespaces", 0, 10'000},
+                   {"user.max_mnt_namespaces", 0, 10'000},
+                   {"user.max_net_namespaces", 0, 10'000},
+                   {"user.max_ipc_namespaces", 0, 10'000},
+                   {"kernel.unprivileged_userns_clone", 0, 1},
+                   {"kernel.apparmor_restrict_unprivileged_userns", 1, 0}};
+  std::vector<std::string> values;
+  for (const auto& [name, forbids, allows] : kSettings) {
+    std::string path = name;
+    std::ranges::replace(path, '.', '/');
+    if (read_setting(fmt::format("{}/sys/{}", proc, path)) == fmt::format("{}\n", forbids))
+      values.push_back(fmt::format("{}={}", name, allows));
+  }
+  return values;
+}
+
 }  // namespace
 
 const std::vector<MachineNeed>& probe_machine() {
@@ -68,29 +117,22 @@ const std::vector<MachineNeed>& probe_machine() {
   return needs;
 }
 
-MachineNeed probe_namespaces() {
-  MachineNeed need{"user namespaces", remedy_for_namespaces(), false, true, "sim --server"};
-#ifdef PLUMBLINE_TRACING
-  need.is_met = works_in_child(supervisor::enter_user_namespace);
-#endif
-  return need;
+std::string remedy_for_settings(const std::string& proc) {
+  std::vector<std::string> remedies;
+  if (is_old_kernel(proc)) remedies.emplace_back("use Linux 5.12 or later");
+  if (const auto options = missing_options(proc); !options.empty())
+    remedies.push_back(fmt::format("start the container with {}", fmt::join(options, " ")));
+  if (const auto values = missing_sysctls(proc); !values.empty()) {
+    remedies.push_back(
+        fmt::format("run `sudo sysctl {}` outside of any container", fmt::join(values, " ")));
+  }
+  return fmt::format("{}", fmt::join(remedies, ", and "));
 }
 
 std::string remedy_for_namespaces() {
-  constexpr struct {
-    const char *group, *name;
-    int forbids, allows;
-  } kSettings[] = {{"user", "max_user_namespaces", 0, 10'000},
-                   {"user", "max_net_namespaces", 0, 10'000},
-                   {"kernel", "unprivileged_userns_clone", 0, 1},
-                   {"kernel", "apparmor_restrict_unprivileged_userns", 1, 0}};
-  for (const auto& [group, name, forbids, allows] : kSettings) {
-    std::ifstream setting(fmt::format("/proc/sys/{}/{}", group, name));
-    if (int value = 0; setting >> value && value == forbids)
-      return fmt::format("run `sudo sysctl {}.{}={}`", group, name, allows);
-  }
-  return "use Linux 5.12 or later, and start a container with --security-opt seccomp=unconfined "
-         "--security-opt apparmor=unconfined";
+  const std::string remedy = remedy_for_settings();
+  return remedy.empty() ? "allow this user to create user namespaces, and to mount in them"
+                        : remedy;
 }
 
 }  // namespace plumbline::programs

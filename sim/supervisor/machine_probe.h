@@ -16,8 +16,11 @@ struct MachineNeed {
 
 // Tries each need in a child process, at the first call.
 const std::vector<MachineNeed>& probe_machine();
-// What hosts need in addition.
-MachineNeed probe_namespaces();
+
+// Says how to change each setting of this machine that can keep a simulated host from booting.
+// Empty if there is no such setting.
+std::string remedy_for_settings(const std::string& proc = "/proc");
+// The same, but never empty.
 std::string remedy_for_namespaces();
 
 }  // namespace plumbline::programs

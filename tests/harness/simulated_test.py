@@ -5,13 +5,12 @@ Most cases edit the toy server."""
 import json
 import os
 import re
-import subprocess
 import sys
 
 from real_runs import (INDETERMINATE, PASSED, SERVERS, USAGE, VIOLATION, Case, fault, workload,
                        write_scenario)
-from support import main
-from support.program import SKIPPED
+from support import given, main
+from support.containers import require_hosts
 
 ALONE = ("--nodes=1", "--workload=set", "--clients=1", "--keys=1", "--time=2")
 QUICK = "FAILOVER_WITHIN=0 RECOVER_WITHIN=6 START_WITHIN=6\n"
@@ -159,8 +158,9 @@ class Long(Simulated):
         self.sim(*words, "--regressions=saved", "--out=after", code=PASSED)
 
 
+def setUpModule():
+    require_hosts(given.programs / "plumbline")
+
+
 if __name__ == "__main__":
-    if subprocess.run(["unshare", "-Urnm", "true"], check=False).returncode != 0:
-        print("skipped: this machine forbids user namespaces")
-        sys.exit(SKIPPED)
     main("programs")

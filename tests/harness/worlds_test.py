@@ -6,14 +6,13 @@ import dataclasses
 import json
 import os
 import re
-import subprocess
 import sys
 import unittest
 from concurrent import futures
 
 from real_runs import QUIET_MS, TOY, fault, main_with_hosts, workload, write_scenario, write_toy
-from support import Place
-from support.program import SKIPPED
+from support import Place, given
+from support.containers import require_hosts
 
 WORLDS = {"sim": ("--seeds=1", "--explain=0", "--check-determinism=0"), "real": ("--seed=1",)}
 SHORT_MS = 20_000  # for a run that waits for its whole quiet time
@@ -270,8 +269,9 @@ class Long(Worlds):
                        "check() { true; }\nleader() { check; }", {"client": throws}))
 
 
+def setUpModule():
+    require_hosts(given.programs / "plumbline")
+
+
 if __name__ == "__main__":
-    if subprocess.run(["unshare", "-Urnm", "true"], check=False).returncode != 0:
-        print("skipped: this machine forbids user namespaces")
-        sys.exit(SKIPPED)
     main_with_hosts("programs")

@@ -18,10 +18,10 @@ import tempfile
 import unittest
 
 from support import ROOT, given, main
+from support.containers import require_hosts
 
 RUN = "night/runs/broadcast-0x1"
 IDENTITY = "program/violation/diverged/divergence"
-LACKS_HOSTS = subprocess.run(["unshare", "-Urnm", "true"], check=False).returncode != 0
 
 
 class Campaign(unittest.TestCase):
@@ -88,8 +88,8 @@ class Fifth(Campaign):
         self.assertIn(self.identity, self.plumbline("report night --ledger ledger.db", code=1))
         self.assertIn("4 of 11", (self.folder / self.RUN / "report.html").read_text("utf-8"))
 
-    @unittest.skipIf(LACKS_HOSTS, "this machine forbids user namespaces")
     def test_the_run_fails_again_and_the_ledger_follows_it_to_its_fix(self):
+        require_hosts(given.programs / "plumbline")
         self.assertIn("adds were lost", self.plumbline(f"replay {self.RUN}", code=1))
         night = "sim night/server-set.json --seeds 1 --explain 0 --ledger ledger.db --out"
         self.plumbline(f"{night} second", code=1)

@@ -1,6 +1,9 @@
-"""Imitates a container or a processor that lacks a system call."""
+"""Imitates a container or a processor that lacks a system call, and recognises a real one."""
 
+import json
+import subprocess
 import sys
+import unittest
 
 LAUNCHER = """
 import ctypes, os, sys
@@ -17,3 +20,12 @@ os.execv(sys.argv[1], sys.argv[1:])"""
 def forbidding(call, argument=0):
     """The start of a command in which the call fails with EPERM, perhaps for one first argument."""
     return [sys.executable, "-Sc", LAUNCHER.format(call=call, argument=argument)]
+
+
+def require_hosts(*plumbline):
+    """Skips the test unless plumbline, started by these words, can boot a simulated host."""
+    doctor = subprocess.run([*plumbline, "doctor", "--server", "--format=json"], text=True,
+                            stdout=subprocess.PIPE, check=False)
+    report = json.loads(doctor.stdout)
+    if not report["healthy"]:
+        raise unittest.SkipTest(report["programs"][-1]["advice"])

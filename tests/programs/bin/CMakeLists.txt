@@ -1,5 +1,6 @@
 plumbline_script(clauses $<TARGET_FILE:plumbline>)
 plumbline_script(commands $<TARGET_FILE:plumbline> CASES Commands Help Long)
+plumbline_script(machines $<TARGET_FILE:plumbline>)
 plumbline_script(mistakes $<TARGET_FILE:plumbline>)
 plumbline_script(verdicts $<TARGET_FILE:plumbline> CASES Check Sim)
 plumbline_script(workloads $<TARGET_FILE:plumbline> CASES Short Long)

@@ -5,12 +5,11 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
 import support
-from support.program import SKIPPED
+from support.containers import require_hosts
 
 # Only root can test as another user. That user gets a copy of the program, which it can read.
 NOBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups"
@@ -23,6 +22,7 @@ class AnyMode:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.folder.chmod(0o755)
         self.program = shutil.copy(support.given.plumbline, self.folder)
+        require_hosts(*OTHER_USER, self.program)
 
     def plumbline(self, checkout, *words, code, under=(), **variables):
         done = subprocess.run([*under, self.program, *words], cwd=checkout, env=variables,
@@ -87,7 +87,4 @@ class Servers(AnyMode, unittest.TestCase):
     FIX = "toy_server.py", 'BUG == "forgets"', "False"
 
 
-if subprocess.run([*OTHER_USER, "unshare", "-Urnm", "true"], check=False).returncode != 0:
-    print("skipped: this machine forbids user namespaces")
-    sys.exit(SKIPPED)
 support.main("plumbline")

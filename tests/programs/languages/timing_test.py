@@ -117,7 +117,7 @@ class Machine(Case):
         doctor = subprocess.run([*forbidding("ptrace"), given.plumbline, "doctor"], text=True,
                                 capture_output=True, check=False)
         self.assertRegex(doctor.stdout, advice)
-        self.assertRegex(doctor.stdout, "sim --server (has|lacks) user namespaces")
+        self.assertRegex(doctor.stdout, "sim --server lacks a host that boots")
 
     def test_the_supervisors_words_are_no_cause_of_an_exit(self):
         node = self.node("open('a.log', 'w')", "if count: sys.exit(1)")

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "sim/hosts/hosts.h"
-#include "sim/supervisor/machine_probe.h"
+#include "sim/hosts/trial_boot.h"
 
 namespace plumbline::hosts {
 namespace {
@@ -16,7 +16,7 @@ namespace {
 class HostCommands : public testing::Test {
  protected:
   void SetUp() override {
-    if (const auto need = programs::probe_namespaces(); !need.is_met) GTEST_SKIP() << need.remedy;
+    if (const auto& need = probe_hosts(); !need.is_met) GTEST_SKIP() << need.remedy;
     hosts = *Hosts::open(simulation, {.servers = 1, .environment = {"A=1", "B=1"}});
     simulation.add_node(node, "n1", [this](World& world) { return hosts->boot(world); });
     simulation.start(node);

@@ -11,8 +11,8 @@
 
 #include "sim/disk_state.h"
 #include "sim/hosts/hosts.h"
+#include "sim/hosts/trial_boot.h"
 #include "sim/interceptor.h"
-#include "sim/supervisor/machine_probe.h"
 
 namespace plumbline::hosts {
 namespace {
@@ -26,7 +26,7 @@ class Files : public testing::Test, public sim::Interceptor {
   static constexpr NodeId kServer{1}, kClient{9};
 
   void SetUp() override {
-    if (const auto need = programs::probe_namespaces(); !need.is_met) GTEST_SKIP() << need.remedy;
+    if (const auto& need = probe_hosts(); !need.is_met) GTEST_SKIP() << need.remedy;
     const auto stop = [](NodeId, const std::string&, const std::string& text) { FAIL() << text; };
     auto all =
         Hosts::open(simulation, {.servers = 2, .host_folders = host_folders, .on_stop = stop});

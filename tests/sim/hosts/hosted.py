@@ -16,7 +16,7 @@ class Hosted(unittest.TestCase):
     def on_hosts(self, *words):
         run = subprocess.run([given.on_hosts, *map(str, words)], text=True, capture_output=True,
                              check=False, timeout=SECONDS_MAX)
-        if run.stderr.startswith("cannot create a user namespace"):
+        if run.stderr.startswith("this machine cannot boot a host"):
             self.skipTest(run.stderr)
         return run
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "sim/hosts/hosts.h"
-#include "sim/supervisor/machine_probe.h"
+#include "sim/hosts/trial_boot.h"
 
 namespace plumbline::hosts {
 namespace {
@@ -28,7 +28,7 @@ class Sockets : public testing::Test {
   static constexpr NodeId kOne{1}, kTwo{2}, kCaller{10}, kOtherCaller{11};
 
   void SetUp() override {
-    if (const auto need = programs::probe_namespaces(); !need.is_met) GTEST_SKIP() << need.remedy;
+    if (const auto& need = probe_hosts(); !need.is_met) GTEST_SKIP() << need.remedy;
     const auto stop = [this](NodeId, const std::string&, const std::string& text) {
       output += text;
     };

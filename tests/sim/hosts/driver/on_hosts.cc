@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "sim/hosts/hosts.h"
+#include "sim/hosts/trial_boot.h"
 #include "sim/supervisor/host_protocol.h"
 #include "sim/supervisor/supervisor.h"
 
@@ -78,5 +79,10 @@ int main(int argc, char** argv) {
   int next = 1;
   for (; next + 1 < argc && flags.contains(argv[next]); next += 2)
     flags[argv[next]] = std::stoi(argv[next + 1]);
-  return next < argc ? plumbline::run(flags, {argv + next, argv + argc}) : 2;
+  if (next == argc) return 2;
+  if (const auto& need = plumbline::hosts::probe_hosts(); !need.is_met) {
+    fmt::print(stderr, "this machine cannot boot a host: {}\n", need.remedy);
+    return plumbline::kUnsupported;
+  }
+  return plumbline::run(flags, {argv + next, argv + argc});
 }

@@ -8,13 +8,15 @@
 #include <string>
 #include <vector>
 
+#include "sim/supervisor/traced/call_table.h"
 #include "sim/supervisor/traced/program.h"
 
 namespace plumbline::programs::supervisor {
 
-// Each handle function models one family of system calls, and returns false for other calls. If it
-// neither answers nor attempts a call, the kernel makes it when the thread runs again. Other
-// threads may run before that, unless the call is instant.
+// Each handle function models one family of system calls. It sees the calls whose row in
+// call_table.cc names it, and returns false to leave one to the rest of the row. If it neither
+// answers nor attempts a call that it takes, the kernel makes the call when the thread runs again.
+// Other threads may run before that, unless the call is instant.
 
 // time_calls.cc: clocks and sleeps.
 bool handle_time_call(Program& program, Thread& thread, const Call& call);
@@ -128,10 +130,8 @@ void trap_cpuid(Thread& thread);
 // Returns false unless the thread is at rdtsc, rdtscp or cpuid.
 bool emulate_instruction(Program& program, Thread& thread);
 
-// refusals.cc: any other call fails, or ends the program.
-void refuse_call(Program& program, Thread& thread, const Call& call);
-// Lets calls fail that containers forbid too, so that servers do without them.
-bool decline_on_host(Program& program, Thread& thread, const Call& call);
+// dispatch.cc: treats a call as its row of the table says.
+void dispatch_call(Program& program, Thread& thread, const Call& call);
 // These two name a difference from Linux in the log, for calls that many programs can do without.
 void fail_and_log(Program& program, Thread& thread, int error, const Stopped& refusal);
 void warn_once(Program& program, const std::string& text);

@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <fstream>
 
+#include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "sim/supervisor/traced/calls.h"
 
@@ -88,7 +89,7 @@ void abandon_mutexes_of_process(Program& program, ThreadId process) {
 }
 
 bool handle_futex_call(Program& program, Thread& thread, const Call& call) {
-  if (call.number != SYS_futex) return false;
+  PLUMB_ASSERT(call.number == SYS_futex);
   const int operation = call.int_arg(1) & FUTEX_CMD_MASK;
   const bool is_private = (call.args[1] & FUTEX_PRIVATE_FLAG) != 0;
   Event event = futex_at(thread, call.args[0], is_private);

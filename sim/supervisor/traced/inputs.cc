@@ -3,34 +3,15 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 
 #include <algorithm>
 #include <filesystem>
 
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/host.h"
-#include "sim/supervisor/traced/linux_numbers.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
-
-enum class PathUse { kAsks, kOpens, kExecutes };
-
-struct CallWithPath {
-  long number;
-  int index;  // of the path; at 1, a folder precedes it
-  PathUse use;
-};
-
-constexpr CallWithPath kCallsWithPath[] = {
-    {SYS_open, 0, PathUse::kOpens},      {SYS_openat, 1, PathUse::kOpens},
-    {SYS_execve, 0, PathUse::kExecutes}, {SYS_execveat, 1, PathUse::kExecutes},
-    {SYS_stat, 0, PathUse::kAsks},       {SYS_lstat, 0, PathUse::kAsks},
-    {SYS_newfstatat, 1, PathUse::kAsks}, {SYS_statx, 1, PathUse::kAsks},
-    {SYS_access, 0, PathUse::kAsks},     {SYS_faccessat, 1, PathUse::kAsks},
-    {kFaccessat2, 1, PathUse::kAsks},    {SYS_readlink, 0, PathUse::kAsks},
-    {SYS_readlinkat, 1, PathUse::kAsks}};
 
 bool is_below(const std::string& path, const std::string& folder) {
   return path.starts_with(folder) && (path.size() == folder.size() || path[folder.size()] == '/');
@@ -62,17 +43,19 @@ std::string without_idle_parts(std::string path) {
 }  // namespace
 
 bool note_path_of_call(Program& program, const Thread& thread, const Call& call) {
-  const auto* const row = std::ranges::find(kCallsWithPath, call.number, &CallWithPath::number);
-  if (row == std::end(kCallsWithPath) || call.args[row->index] == 0) return false;
-  const Word flags = row->use == PathUse::kOpens ? call.args[row->index + 1] : 0;
+  const CallRow& row = row_of(call.number);
+  const int index = row.path_index();
+  if (index < 0 || row.arguments[index] == Argument::kPath || call.args[index] == 0) return false;
+  const Argument use = row.arguments[index];
+  const Word flags = use == Argument::kOpened ? call.args[index + 1] : 0;
   if (flags & (O_WRONLY | O_TRUNC)) return false;
-  const std::string given = thread.read_text(call.args[row->index]);
+  const std::string given = thread.read_text(call.args[index]);
   if (given.empty()) return false;
-  const std::string path = without_idle_parts(
-      absolute_path(thread, row->index == 0 ? AT_FDCWD : call.int_arg(0), given));
+  const std::string path =
+      without_idle_parts(absolute_path(thread, index == 0 ? AT_FDCWD : call.int_arg(0), given));
   if (!path.starts_with('/') || !is_of_machine(program, path)) return false;
   struct stat file {};
-  const bool is_used = row->use != PathUse::kAsks && ::stat(path.c_str(), &file) == 0;
+  const bool is_used = use != Argument::kAsked && ::stat(path.c_str(), &file) == 0;
   const bool may_list = is_used && S_ISDIR(file.st_mode) && (flags & O_PATH) == 0;
   add_input(program, may_list && path != "/" ? path + "/" : path);
   const auto has_path = [&](const std::string& folder) { return is_below(path, folder); };

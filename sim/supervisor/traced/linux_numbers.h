@@ -4,7 +4,6 @@ namespace plumbline::programs::supervisor {
 
 // The archive's old headers lack these. They are the same on x86-64 and arm64.
 constexpr long kPidfdOpen = 434;
-constexpr long kClone3 = 435;
 constexpr long kCloseRange = 436;
 constexpr long kPidfdGetfd = 438;
 constexpr long kFaccessat2 = 439;

@@ -21,8 +21,7 @@ class ProcessModel : public Model {
       return handle_open(thread, call, 0);
     if (call.number == SYS_openat) return handle_open(thread, call, 1);
     if (call.number == SYS_signalfd || call.number == SYS_signalfd4) host_.has_signalfd = true;
-    return handle_user_call(program_, thread, call) || handle_ipc_call(program_, thread, call) ||
-           decline_on_host(program_, thread, call);
+    return false;
   }
 
   void take(const Note& note) override {

@@ -207,18 +207,7 @@ void Program::on_call(Thread& thread) {
     ++thread.repeats_of_call;
     hash_of_calls = combine(combine(hash_of_calls, thread.id), call.number);
   }
-  if (host != nullptr) {
-    for (const auto& model : host->models) {
-      if (model->handle(thread, call)) return;
-    }
-  }
-  for (const auto handle :
-       {handle_futex_call, handle_time_call, handle_file_call, handle_poll_call, handle_timer_call,
-        handle_option_call, handle_socket_call, handle_path_call, handle_process_call,
-        handle_signal_call, handle_machine_call}) {
-    if (handle(*this, thread, call)) return;
-  }
-  refuse_call(*this, thread, call);
+  dispatch_call(*this, thread, call);
 }
 
 void Program::on_clone(Thread& thread, bool is_vfork) {

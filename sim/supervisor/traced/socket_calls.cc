@@ -8,12 +8,9 @@
 #include <cstddef>
 
 #include "sim/supervisor/traced/calls.h"
-#include "sim/supervisor/traced/filter.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
-
-constexpr const char* kNetworkAdvice = "a node has no network, so send messages as lines on stdout";
 
 Socket socket_of_type(int type) {
   return {.is_stream = (type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) == SOCK_STREAM};
@@ -98,12 +95,6 @@ bool handle_socket_call(Program& program, Thread& thread, const Call& call) {
       break;
     case SYS_bind:
     case SYS_connect: refuse_address(program, thread, call); break;
-    case SYS_listen:
-    case SYS_accept:
-    case SYS_accept4:
-    case SYS_sendto:  // with an address; handle_file_call() takes the others
-    case SYS_sendmsg:
-    case SYS_sendmmsg: throw refused(name_of_call(call.number), kNetworkAdvice);
     default: return false;
   }
   return true;

@@ -5,7 +5,6 @@
 #include <ctime>
 
 #include "sim/supervisor/traced/calls.h"
-#include "sim/supervisor/traced/filter.h"
 
 namespace plumbline::programs::supervisor {
 namespace {

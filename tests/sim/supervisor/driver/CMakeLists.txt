@@ -1,2 +1,6 @@
 add_executable(supervise supervise.cc)
 target_link_libraries(supervise PRIVATE scenarios_supervisor)
+if(SECCOMP_INCLUDE)
+  add_executable(print_calls print_calls.cc)
+  target_link_libraries(print_calls PRIVATE scenarios_supervisor)
+endif()

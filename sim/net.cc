@@ -83,6 +83,19 @@ Machine* Net::find(NodeId id) const {
 Net::Link& Net::link(std::uint32_t from, std::uint32_t to) { return links_[from][to]; }
 const Net::Link& Net::link(std::uint32_t from, std::uint32_t to) const { return links_[from][to]; }
 
+// Only what the state of the link does is reported, and not what its usual settings do.
+void Net::report(Harm harm, std::uint32_t from, std::uint32_t to) {
+  if (!on_harm_) return;
+  const network::LinkState& state = link(from, to).state;
+  const bool is_by_state = harm == Harm::kBlock  ? state.blocked
+                           : harm == Harm::kClog ? state.clogged
+                           : harm == Harm::kLoss ? state.loss_ppm > 0
+                                                 : state.extra_delay_max.ns > 0;
+  if (!is_by_state) return;
+  const OutsideScope outside;
+  on_harm_(harm, machines_[from]->id, machines_[to]->id);
+}
+
 void Net::drop(const Machine& from, NodeId to, const MessageLabel& label, Harm why) {
   const trace::Kind& kind = why == Harm::kDown ? kNobody : why == Harm::kBlock ? kBlocked : kLost;
   engine_.tell(from.id, from.incarnation, kind, to.value, engine_.trace.name(label.kind), label.a,
@@ -103,13 +116,16 @@ void Net::send(Machine& from, NodeId to, MessageLabel label, Bytes payload) {
   const Machine* const receiver = find(to);
   if (receiver == nullptr || !receiver->up()) return drop(from, to, label, Harm::kDown);
   Link& way = link(from.index, receiver->index);
+  report(Harm::kBlock, from.index, receiver->index);
   if (way.state.blocked) return drop(from, to, label, Harm::kBlock);
   if (engine_.now < way.reconnects_at) return drop(from, to, label, Harm::kReset);
   const std::uint64_t attempt = attempts_.next(label_hash(from, to, label));
   const network::Fate fate = network::decide(
       way.settings, way.state,
       {from.id, from.incarnation, to, label.kind, label.a, label.b, attempt}, engine_.random);
+  report(fate.lost() ? Harm::kLoss : Harm::kDelay, from.index, receiver->index);
   if (fate.lost()) return drop(from, to, label, Harm::kLoss);
+  report(Harm::kClog, from.index, receiver->index);
   Hold* const hold =
       engine_.interception.hold_message(from, to, name.empty() ? label.kind : name.c_str());
   const bool travels = hold == nullptr || hold->part == Hold::Part::kCopy;
@@ -258,6 +274,8 @@ void Net::send_packet(std::uint32_t from, std::uint32_t to, Owner owner, TrueTim
   const std::uint64_t event = sent_in.value_or(engine_.events);
   Link& way = link(from, to);
   if (way.state.clogged || way.state.blocked) {
+    report(Harm::kBlock, from, to);
+    report(Harm::kClog, from, to);
     way.held.push_back({arrival - engine_.now, /*packet=*/true, owner, std::move(arrive), event});
   } else {
     engine_.queue.push(std::max(arrival, way.packet_floor), owner, std::move(arrive), event);
@@ -270,6 +288,8 @@ Duration Net::packet_delay(std::uint32_t from, std::uint32_t to, const Key& key)
   const bool lost = engine_.random.chance(key.of("stream.loss"), loss);
   const std::uint64_t rank = engine_.random.below(key.of("stream.delay"), network::kRanks);
   const Duration delay = network::delay_at(way.settings, way.state, rank);
+  report(Harm::kDelay, from, to);
+  if (lost) report(Harm::kLoss, from, to);
   return lost ? delay + kRetransmission : delay;
 }
 

@@ -24,6 +24,8 @@ class Net {
   // Called for each message that a node sends, before its fate is decided.
   using OnMessage = UniqueFunction<void(NodeId from, std::string_view kind, BytesView payload)>;
   void set_on_message(OnMessage call) { on_message_ = std::move(call); }
+  using OnHarm = UniqueFunction<void(Harm harm, NodeId from, NodeId to)>;
+  void set_on_harm(OnHarm call) { on_harm_ = std::move(call); }
 
   void add_machine(NodeId id);
   // nullptr when there is no such node.
@@ -87,6 +89,7 @@ class Net {
   const Link& link(std::uint32_t from, std::uint32_t to) const;
   bool close_connection(const Machine& from, const Machine& to);
   void release(Link& link);
+  void report(Harm harm, std::uint32_t from, std::uint32_t to);
   void keep_for_later(const Machine& from, const Machine& to, std::uint32_t message, Hold& hold);
   void drop(const Machine& from, NodeId to, const MessageLabel& label, Harm why);
   std::uint32_t store(const Machine& from, std::uint32_t to, const MessageLabel& label,
@@ -103,6 +106,7 @@ class Net {
   std::vector<std::uint32_t> index_of_;   // by id; kAbsent where there is no node
   Attempts attempts_;
   OnMessage on_message_;
+  OnHarm on_harm_;
 };
 
 }  // namespace plumbline::sim

@@ -42,6 +42,7 @@ void TraceRecorder::record(const trace::Kind& kind, const TraceRecord& record) {
   ++total_;
   if (seen_[kind.id % seen_.size()] != &kind) note(kind);
   if (memory_.keep != TraceMemory::Keep::kNothing) keep(record);
+  if (on_record_) on_record_(kind, record);
 }
 
 void TraceRecorder::keep(const TraceRecord& record) {

@@ -38,6 +38,9 @@ class TraceRecorder {
   void set_on_reached(std::function<void(const trace::Probe&)> call) {
     on_reached_ = std::move(call);
   }
+  // The listener sees each record, whatever is kept. It must not add one.
+  using OnRecord = std::function<void(const trace::Kind&, const TraceRecord&)>;
+  void set_on_record(OnRecord call) { on_record_ = std::move(call); }
   // The word that a record may mention by the number returned; remembered for readers, not hashed.
   std::uint64_t name(std::string_view word);
   // REQUIRES: name() has returned this.
@@ -84,6 +87,7 @@ class TraceRecorder {
   std::map<std::uint32_t, std::string> nodes_;
   std::shared_ptr<TraceDetails> details_;
   std::function<void(const trace::Probe&)> on_reached_;
+  OnRecord on_record_;
 };
 
 }  // namespace plumbline::sim

@@ -368,6 +368,10 @@ void Simulation::set_on_message(
   net_->set_on_message(std::move(call));
 }
 
+void Simulation::set_on_harm(UniqueFunction<void(Harm harm, NodeId from, NodeId to)> call) {
+  net_->set_on_harm(std::move(call));
+}
+
 void Simulation::set_interceptor(Interceptor* interceptor) {
   engine_->interception.set_interceptor(interceptor);
 }

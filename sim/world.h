@@ -21,6 +21,7 @@ struct Machine;
 class Net;
 class Connections;
 class Interceptor;
+enum class Harm;
 
 // Called at each start of the node with that incarnation's world.
 using NodeFactory = UniqueFunction<std::unique_ptr<Node>(World&)>;
@@ -161,6 +162,8 @@ class Simulation {
   // what a node says must already be true of its disk. `kind` is the label's.
   void set_on_message(
       UniqueFunction<void(NodeId from, std::string_view kind, BytesView payload)> call);
+  // Called for each message or packet that the state of its link drops, holds back or delays.
+  void set_on_harm(UniqueFunction<void(Harm harm, NodeId from, NodeId to)> call);
   // Called when a node has stopped itself by Tasks::halt, after it was taken down.
   void set_on_halt(UniqueFunction<void(NodeId, const std::string&)> call) {
     on_halt_ = std::move(call);

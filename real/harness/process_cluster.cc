@@ -356,6 +356,10 @@ std::set<NodeId> ProcessCluster::lost_nodes() const {
   return lost;
 }
 
+bool ProcessCluster::has_met(const Fault& fault) const {
+  return !script_run_ || script_run_->has_met(fault);
+}
+
 bool ProcessCluster::has_failed_over(const Fault& fault) const {
   return script_ != nullptr ? script_->has_failed_over(fault) : Cluster::has_failed_over(fault);
 }

@@ -148,6 +148,7 @@ class ProcessCluster : public scenarios::Cluster {
   std::optional<NodeId> leader_from(NodeId node) const override;
   bool is_ready_for(const Fault& fault) override;
   bool has_failed_over(const Fault& fault) const override;
+  bool has_met(const Fault& fault) const override;
   void start(NodeId node) override;
   void kill(NodeId node) override;
   void terminate(NodeId node) override;

@@ -180,9 +180,11 @@ void RealRun::watch() {
   if (tick_ && std::exchange(ticks_, second) != second) {
     RealProgress progress{cluster_->now(), cluster_->recorder().history().operations.size(),
                           cluster_->fault_periods().size(), in_peace_ ? phase() : ""};
+    using Wait = scenarios::Nemesis::Wait;
     if (const auto wait = nemesis_->waits_for())
-      progress.phase = wait == scenarios::Nemesis::Wait::kFailover ? "waiting for a failover"
-                                                                   : "waiting for recovery";
+      progress.phase = wait == Wait::kFailover ? "waiting for a failover"
+                       : wait == Wait::kEffect ? "waiting for a call to fail"
+                                               : "waiting for recovery";
     tick_(progress);
   }
   const std::int64_t number = cluster_->now().ns / kWatchEvery.ns;

@@ -30,11 +30,14 @@ constexpr const char* kSharedWithBin[] = {"--workload", "--nodes", "--time",   "
                                           "--clients",  "--keys",  "--faults", "--fault-interval"};
 // A simulated operation costs far more than a real one, so the clients pause longer.
 constexpr std::int64_t kSlowerClients = 8;
+// A server that has reserved its space, or that only serves from memory, may never meet an error.
+constexpr std::int64_t kAwaitEffectMs = 15'000;
 
 struct ServerArguments {
   std::string script;
   std::string launch;
   std::string level;
+  std::string file_system;
   bool may_lose_writes = false;
   std::int64_t seconds = 20;
   ServerRun run;
@@ -48,6 +51,12 @@ scenarios::ProgramSpec server_program(const ServerArguments& given) {
   if (!given.level.empty()) program.levels = {given.level};
   program.server = {.is_launched = !given.launch.empty(), .may_lose_writes = given.may_lose_writes};
   return program;
+}
+
+void choose_file_system(const ServerArguments& given, Scenario& scenario) {
+  using enum scenarios::FileSystem;
+  if (!given.file_system.empty())
+    scenario.disk.file_system = given.file_system == "posix" ? kPosix : kLinux;
 }
 
 // "redis-set". Several servers can then share a folder of results.
@@ -90,7 +99,13 @@ Result<std::vector<Scenario>> suite_of_options(ServerArguments given) {
   Scenario& scenario = plan->scenario;
   scenario.name = name_with_server(given, given.run.workload);
   scenario.program = bare.program;
+  choose_file_system(given, scenario);
+  plan->pacing.await_effect_ms = kAwaitEffectMs;
   scenario.program->server->pacing = plan->pacing;
+  using enum scenarios::FaultKind;
+  if (!given.run.names_faults)
+    scenario.program->server->occasional_faults = {kDiskSyncError, kDiskWriteError, kDiskFull,
+                                                   kClockStep};
   if (!plan->kinds.empty()) scenario.swarm.emplace();
   for (const scenarios::Fault& one : plan->kinds) {
     if (one.only.empty()) scenario.swarm->kinds.push_back(one.kind);
@@ -124,6 +139,7 @@ Result<std::vector<Scenario>> suite_of_files(const Program& program, const Serve
     }
     scenario->name = name_with_server(given, scenario->name);
     scenario->program = server_program(given);
+    choose_file_system(given, *scenario);
     if (const Status known = program.systems.complete(*scenario, path); !known)
       return known.error();
     suite.push_back(std::move(*scenario));
@@ -142,7 +158,10 @@ Result<std::vector<Scenario>> suite_of(const CLI::App& sim, const Program& progr
   }
   if (sim.count("--level") > 0 && sim.count("--server") == 0)
     return Error{Errc::kInvalid, "--level requires --bin or --server"};
-  if (sim.count("--server") + sim.count("--launch") == 0) return std::vector<Scenario>();
+  if (sim.count("--server") + sim.count("--launch") == 0) {
+    if (given.file_system.empty()) return std::vector<Scenario>();
+    return Error{Errc::kInvalid, "--file-system requires --server or --launch"};
+  }
   std::ranges::replace(given.launch, '\n', ' ');
   const scenarios::ProgramSpec named = server_program(given);
   if (const std::string all = named.command.front() + " in " + named.folder;
@@ -164,7 +183,9 @@ Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
        {std::pair("--workload", "register"),
         {"--rate", "by the clients"},
         {"--clients", "5, and a reader for each node"},
-        {"--faults", "partition,kill,pause,power-loss,power-loss-all"},
+        {"--faults",
+         "partition,kill,pause,power-loss,power-loss-all, and in some seeds "
+         "disk-sync-error,disk-write-error,disk-full,clock-step"},
         {"--fault-interval", "up to 3.5"}}) {
     CLI::Option* const option = sim.get_option(name);
     const std::string of_nodes = option->get_default_str();
@@ -179,6 +200,10 @@ Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
                  "SCENARIO: " +
                      std::string(kLaunchSuite) + ")")
       ->excludes("--bin", "--plant", "--server");
+  sim.add_option("--file-system", given->file_system,
+                 "what a loss of power may leave: what ext4 or XFS can, or all that POSIX allows")
+      ->check(CLI::IsMember({"linux", "posix"}))
+      ->default_str("linux");
   given->run.add_finer_options(sim);
   add_loss_option(sim, given->may_lose_writes);
   sim.option_defaults()->group(usual_group);

@@ -160,6 +160,12 @@ void ServerRun::add_options(CLI::App& command) {
   add("--keys", keys, "number of keys")->check(CLI::Range(1, 100'000))->capture_default_str();
   add("--fault-interval", fault_interval, "seconds between two faults, or a range A..B")
       ->default_str("up to 3.5");
+  const auto refuse_file_system = [](const std::string& name) {
+    throw CLI::ValidationError("--file-system " + name +
+                               ": real hosts have the kernel's own ext4; remove this option, or "
+                               "use sim --server");
+  };
+  command.add_option_function<std::string>("--file-system", refuse_file_system)->group("");
   add_finer_options(command);
 }
 
@@ -244,6 +250,8 @@ std::string settings_without_effect(const Scenario& scenario, const RealSetup& s
     if (scenario.workloads[i].served_within_ms != 0)
       paths.push_back(fmt::format("/workloads/{}/served_within_ms", i));
   }
+  if (scenario.disk.file_system == scenarios::FileSystem::kPosix)
+    paths.emplace_back("/disk/file_system");
   if (scenario.strict) paths.emplace_back("/strict");
   return fmt::format("{}", fmt::join(paths, ", "));
 }

@@ -74,6 +74,8 @@ class Cluster {
   virtual bool has_failed_over(const Fault& fault) const {
     return leader() && std::ranges::count(fault.nodes, leader()->value) == 0;
   }
+  // Whether a call has met this fault, which is in force. Only unchanged servers are watched.
+  virtual bool has_met(const Fault& /*fault*/) const { return true; }
   virtual void start(NodeId node) = 0;  // nothing when it is up
   virtual void kill(NodeId node) = 0;   // memory is lost, what the disk was told stays
   // Asked to end in good order. It may take a moment over it, but is no longer up.

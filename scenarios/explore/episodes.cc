@@ -4,6 +4,7 @@
 #include <array>
 #include <string>
 
+#include "scenarios/explore/occasional_faults.h"
 #include "scenarios/explore/swarm.h"
 #include "scenarios/explore/swarm_faults.h"
 #include "scenarios/spec/fault_kinds.h"
@@ -23,8 +24,10 @@ Scenario draw_paced(Scenario scenario, KeyedRandom& random) {
   }
   for (const std::string& name : server.own_faults)
     kinds.push_back({.kind = FaultKind::kOwn, .only = name});
-  return with_paced_faults(std::move(scenario), kinds, *server.pacing, server.knows_leader,
-                           random.seed());
+  scenario = with_paced_faults(std::move(scenario), kinds, *server.pacing, server.knows_leader,
+                               random.seed());
+  add_occasional_faults(scenario, random);
+  return scenario;
 }
 
 }  // namespace

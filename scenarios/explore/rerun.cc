@@ -111,14 +111,19 @@ void warm_up(const RunRequest& request) {
 std::string hash_and_events(const RunRequest& request, const std::string& trace) {
   SimRun run(request);
   run.run();
+  Json answer{{"trace_hash", run.simulation().trace().hash()}, {"events", run.simulation().events()}};
   if (request.scenario.program) {
     RunResult result;
-    run.cluster().revise_verdict(result);
+    if (request.scenario.has_server()) {
+      result = run.judge();
+      answer["verdict"] = name_of(result.verdict);
+    } else {
+      run.cluster().revise_verdict(result);
+    }
     if (result.verdict == RunVerdict::kInfrastructure) return "ended early: " + result.sentence;
   }
-  const sim::TraceRecorder& recorder = run.simulation().trace();
-  if (!trace.empty() && !recorder.write(trace)) return {};
-  return dump_json(Json{{"trace_hash", recorder.hash()}, {"events", run.simulation().events()}});
+  if (!trace.empty() && !run.simulation().trace().write(trace)) return {};
+  return dump_json(answer);
 }
 
 }  // namespace
@@ -143,6 +148,7 @@ Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace
   rerun.ran = true;
   rerun.trace_hash = answer["trace_hash"].get<std::uint64_t>();
   rerun.events = answer["events"].get<std::uint64_t>();
+  rerun.verdict = answer.value("verdict", "");
   return rerun;
 }
 

@@ -19,6 +19,7 @@ struct Rerun {
   std::uint64_t trace_hash = 0;
   std::uint64_t events = 0;
   bool is_fault_of_machine = false;  // it could not start, or was killed from outside
+  std::string verdict = {};          // only of an unchanged server
 };
 
 // Starts this very program again for `run_json` (a path). `trace` names a file for the complete

@@ -82,6 +82,20 @@ void check_determinism(const std::string& run_json, const Scenario& scenario, Ru
           : "; look for a file, or an instruction such as rdrand, that gives the node other values";
 }
 
+// For a failure under the rules of POSIX: a note on the same seed under the default ones. One seed
+// cannot show that no seed fails there.
+std::string compare_with_linux(RunFile file, const std::string& run_json) {
+  file.scenario.disk.file_system.reset();
+  const Rerun usual = save_run(file, run_json) ? rerun_in_new_process(run_json, "")
+                                               : Rerun{.error = "could not be saved"};
+  if (!usual.ran) return "it is unknown whether this failure needs --file-system posix, because the run without it " + usual.error;
+  if (usual.verdict == name_of(RunVerdict::kPass))
+    return "this failure may need --file-system posix: the same seed passed with what ext4 and XFS can leave";
+  if (usual.verdict == name_of(RunVerdict::kIndeterminate))
+    return "this failure may need --file-system posix: the same seed had no verdict with what ext4 and XFS can leave";
+  return "this failure does not need --file-system posix: the same seed also fails with what ext4 and XFS can leave";
+}
+
 Scenario draw_by_its_rules(const Scenario& scenario, KeyedRandom& random) {
   if (!scenario.swarm || !scenario.program) return draw(scenario, random);
   if (scenario.has_server()) return draw_for_server(scenario, random);
@@ -166,6 +180,9 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
     // The directory may have this seed's failure from before a fix, which `retest` still needs.
     const std::string again = (directory / "again.json").string();
     if (save_run(file, again)) check_determinism(again, file.scenario, result);
+    if (must_repeat && file.scenario.disk.file_system == FileSystem::kPosix &&
+        result.verdict != RunVerdict::kNondeterminism)
+      result.cautions.push_back(compare_with_linux(file, again));
     std::filesystem::remove(again, ignored);
     std::filesystem::remove(directory, ignored);  // only if it is empty
   }

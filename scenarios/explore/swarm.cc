@@ -120,9 +120,11 @@ std::vector<FaultKind> allowed_kinds(const Scenario& scenario) {
   }
   const std::int64_t nodes = scenario.cluster.nodes.high;
   const std::int64_t spares = scenario.cluster.spares.high;
-  std::erase_if(allowed, [nodes, spares](FaultKind kind) {
-    // A cluster of two or less cannot spare a node.
-    const std::int64_t needed = may_cost_the_node(kind) ? 3 : shape_of(kind).nodes_min();
+  // A cluster of two or less cannot spare a node. But a paced server may stay down after damage.
+  const bool is_paced = scenario.has_server() && scenario.program->server->pacing;
+  std::erase_if(allowed, [&](FaultKind kind) {
+    const std::int64_t needed =
+        may_cost_the_node(kind) && !is_paced ? 3 : shape_of(kind).nodes_min();
     return nodes < needed || spares < shape_of(kind).spares_min();
   });
   return allowed;

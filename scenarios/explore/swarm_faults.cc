@@ -1,6 +1,7 @@
 #include "scenarios/explore/swarm_faults.h"
 
 #include <algorithm>
+#include <functional>
 #include <numeric>
 #include <set>
 
@@ -87,6 +88,8 @@ class FaultDraw {
   std::vector<Fault> run(const Pacing& pacing) {
     if (doomed_.empty()) doomed_ = some_of(Key("swarm.only_doomed"), nodes_, 1);
     shuffle_kinds();
+    // One restart would hide a server that never writes again, so the whole seed decides.
+    restarts_when_full_ = random_.chance(Key("swarm.restarts_when_full"), 500'000);
     std::vector<Fault> faults;
     bool overlaps = false;
     for (i_ = 0; i_ < kinds_.size() || before_end_us_ < end_us_; ++i_) {
@@ -134,6 +137,9 @@ class FaultDraw {
                      return std::pair(shape.has(FaultShape::kDeposes),
                                       shape.has(FaultShape::kCutsLinks));
                    }));
+    // The only node may stay down after damage, and no later kind would reach it.
+    if (nodes_ == 1)
+      std::ranges::stable_partition(order, std::not_fn(may_cost_the_node), &WeightedKind::kind);
     kinds_ = std::move(order);
   }
 
@@ -159,6 +165,9 @@ class FaultDraw {
     if (shape.lasts != Lasts::kInstant)
       fault.duration = microseconds(between_ms(key("duration"), length) + waits_us);
     fault.amount = draw_amount(shape, fault.duration, is_first_of_kind ? 2 : 1);
+    if (fault.kind == FaultKind::kDiskFull && !restarts_when_full_) fault.amount = 0;
+    if (fails_calls(fault.kind) && pacing.await_effect_ms > 0)
+      fault.await_effect_ms = pacing.await_effect_ms;
     fault.nodes = paced_targets(shape, deposes);
     return fault;
   }
@@ -479,6 +488,7 @@ class FaultDraw {
   std::int64_t grace_us_;
   std::uint64_t burst_ppm_ = 0;
   std::uint64_t aimed_ppm_ = 0;
+  bool restarts_when_full_ = true;
   std::int64_t first_us_ = 0;
   std::int64_t last_us_ = 0;
   std::vector<std::uint32_t> doomed_;

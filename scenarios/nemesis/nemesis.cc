@@ -103,17 +103,33 @@ void Nemesis::come_due(std::size_t index) {
   fault.trigger ? await_trigger(index) : begin(index);
 }
 
+// Because what it waits for has happened, or because it has reached its limit.
+bool Nemesis::is_over(Wait wait, const Fault& fault) {
+  const auto has_passed = [this](std::optional<std::int64_t> limit_ms) {
+    return cluster_.now() - wait_began_ >= milliseconds(*limit_ms);
+  };
+  if (healed_) return true;
+  if (wait == Wait::kEffect) {
+    if (cluster_.has_met(fault)) return true;
+    if (!unmet_kinds_.contains(fault.kind) && !has_passed(fault.await_effect_ms)) return false;
+    unmet_kinds_.insert(fault.kind);
+  } else {
+    const bool is_before = wait == Wait::kRecovery;
+    if (is_before ? cluster_.is_ready_for(fault) : cluster_.has_failed_over(fault)) return true;
+    if (!vain_waits_.contains(wait) &&
+        !has_passed(is_before ? fault.await_recovery_ms : fault.await_failover_ms))
+      return false;
+  }
+  vain_waits_.insert(wait);
+  return true;
+}
+
 void Nemesis::await(Wait wait, std::size_t index) {
   const Fault& fault = plan_[index].fault;
   const bool is_before = wait == Wait::kRecovery;
   if (!std::exchange(wait_, wait)) wait_began_ = cluster_.now();
-  const Duration waited = cluster_.now() - wait_began_;
-  if (!healed_ && !(is_before ? cluster_.is_ready_for(fault) : cluster_.has_failed_over(fault))) {
-    const auto limit_ms = is_before ? fault.await_recovery_ms : fault.await_failover_ms;
-    if (!vain_waits_.contains(wait) && waited < milliseconds(*limit_ms))
-      return cluster_.at(cluster_.now() + kAgainAfter, [this, wait, index] { await(wait, index); });
-    vain_waits_.insert(wait);
-  }
+  if (!is_over(wait, fault))
+    return cluster_.at(cluster_.now() + kAgainAfter, [this, wait, index] { await(wait, index); });
   if (is_before && fault.trigger) return await_trigger_briefly(index);
   end_wait();
   if (is_before) return begin(index);
@@ -161,13 +177,13 @@ void Nemesis::begin(std::size_t index) {
   if (planned.fault.insists && !finds_a_node_up(planned.fault)) return begin_later(index);
   planned.in_force = true;
   const Duration duration = planned.fault.duration;
-  const bool awaits_failover = planned.fault.await_failover_ms && !wait_;
-  if (duration.ns > 0 && !awaits_failover)
+  const bool awaits = (planned.fault.await_failover_ms || planned.fault.await_effect_ms) && !wait_;
+  if (duration.ns > 0 && !awaits)
     cluster_.at(cluster_.now() + duration, [this, index] { end(index); });
   torment_.begin(planned.fault);
   cluster_.fault_started(planned.fault);
   planned.struck = nemesis_of(planned.fault.kind).start(torment_, planned.fault);
-  if (awaits_failover) await(Wait::kFailover, index);
+  if (awaits) await(planned.fault.await_effect_ms ? Wait::kEffect : Wait::kFailover, index);
   if (duration.ns == 0) end(index);
 }
 

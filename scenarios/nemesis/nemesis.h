@@ -45,7 +45,7 @@ class Nemesis {
   std::set<NodeId> outside() const;
 
   // What faults wait for (Fault::await_recovery_ms).
-  enum class Wait { kRecovery, kFailover };
+  enum class Wait { kRecovery, kFailover, kEffect };
   std::optional<Wait> waits_for() const { return wait_; }
   // By how much the waits so far have postponed the schedule.
   Duration postponed() const;
@@ -71,6 +71,7 @@ class Nemesis {
   void plan(std::size_t index);
   void come_due(std::size_t index);
   void await(Wait wait, std::size_t index);
+  bool is_over(Wait wait, const Fault& fault);
   void end_wait();
   void await_trigger(std::size_t index);
   void await_trigger_briefly(std::size_t index);
@@ -92,6 +93,7 @@ class Nemesis {
   TrueTime wait_began_;
   Duration postponed_;  // by the waits that have ended
   std::set<Wait> vain_waits_;
+  std::set<FaultKind> unmet_kinds_;  // whose wait for an effect was in vain
 };
 
 }  // namespace plumbline::scenarios

@@ -71,6 +71,7 @@ void SimRun::tally(RunResult& result) const {
   add_tallies(result, cluster_.recorder().history(), nemesis_);
   for (auto& [kind, tally] : result.faults)
     tally.is_by_chance = std::ranges::count(scenario_.drawn_kinds, kind) != 0;
+  cluster_.revise_faults(result);
   const auto& probes = trace::Probe::all();
   const auto& counts = simulation.trace().probe_counts();
   for (std::size_t i = 0; i < probes.size() && i < counts.size(); ++i) {

@@ -90,6 +90,8 @@ class SimCluster : public Cluster {
   virtual checker::CheckResult check_history(const checker::CheckOptions& options) const {
     return checker::check_history(recorder_.history(), options);
   }
+  // Before the verdict: takes back the faults that were made, but have not reached the nodes.
+  virtual void revise_faults(RunResult& /*result*/) const {}
   // Has the last word, for failures that only the cluster sees.
   virtual void revise_verdict(RunResult& /*result*/) const {}
   // Further files for the directory of the run, by their paths in it.

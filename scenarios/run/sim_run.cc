@@ -100,6 +100,8 @@ sim::Options sim_options(const RunRequest& request) {
     options.disk.capacity_bytes = static_cast<std::uint64_t>(scenario.disk.capacity_kib.low) * 1024;
   }
   options.disk.torn_block_ppm = static_cast<std::uint32_t>(scenario.disk.torn_block_ppm.low);
+  if (scenario.disk.file_system == FileSystem::kPosix)
+    options.disk.file_system = sim::FileSystemRules::kPosix;
   options.clock.drift_ppm_max = static_cast<std::uint32_t>(scenario.clock.drift_ppm_max.low);
   options.clock.wall_offset_max = milliseconds(scenario.clock.offset_ms_max.low);
   return options;

@@ -32,6 +32,7 @@ ServerCluster::ServerCluster(const scenarios::System& system, const scenarios::S
 
 // The nodes use members of this class, which end before the simulation does.
 ServerCluster::~ServerCluster() {
+  encounters_.reset();
   run_.reset();
   simulation().set_after_event({});
   if (sim::TraceDetails* details = simulation().trace().details())
@@ -51,6 +52,9 @@ Status ServerCluster::open_hosts() {
     fail(programs::failure_of(simulation().name(host), {kind, text}, ""));
   };
   options.on_write = [this](NodeId host, const std::string& path) { note_write(host, path); };
+  options.on_clock_read = [this](NodeId host, bool is_wall_clock) {
+    encounters_->note_clock_read(host, is_wall_clock);
+  };
   const auto hosts = hosts::Hosts::open(simulation(), std::move(options));
   if (!hosts) return hosts.error();
   commands_ = std::make_shared<HostCommands>(

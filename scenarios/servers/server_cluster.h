@@ -11,6 +11,7 @@
 #include "real/asio/loop.h"
 #include "real/harness/hosts/extra_logs.h"
 #include "real/harness/server/script_run.h"
+#include "scenarios/run/encounters.h"
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/servers/host_commands.h"
 #include "scenarios/servers/prepared_server.h"
@@ -55,6 +56,7 @@ class ServerCluster final : public scenarios::SimCluster {
 
   // -- server_disks.cc
   void set_disk_fault(NodeId node, const scenarios::DiskFault& fault) override;
+  void power_loss(NodeId node) override;
   bool rot(NodeId node, scenarios::Structure where, const Key& which) override;
   bool truncate_file(NodeId node, std::int64_t bytes, const Key& which) override;
   std::uint64_t damages(NodeId node) const override;
@@ -69,6 +71,7 @@ class ServerCluster final : public scenarios::SimCluster {
     return Cluster::is_ready_for(fault) && run_->may_begin(fault);
   }
   bool has_failed_over(const Fault& fault) const override;
+  bool has_met(const Fault& fault) const override { return run_->has_met(fault); }
   void fault_started(const Fault& fault) override;
   bool has_recovered(const std::set<NodeId>& /*outside*/) const override {
     return run_ && run_->has_recovered();
@@ -77,7 +80,6 @@ class ServerCluster final : public scenarios::SimCluster {
 
   // -- server_verdict.cc
   void after_event(NodeId node) override;
-  void message_sent(NodeId from, std::string_view kind, BytesView payload) override;
   std::string describe(NodeId node) const override;
   std::string status_of(NodeId node) const override { return describe(node); }
   std::vector<scenarios::Stall> stalls(const std::set<NodeId>& /*outside*/) const override {
@@ -85,6 +87,9 @@ class ServerCluster final : public scenarios::SimCluster {
   }
   checker::CheckResult check_history(const checker::CheckOptions& options) const override;
   void add_to(scenarios::RunResult& result) const override;
+  void revise_faults(scenarios::RunResult& result) const override {
+    if (run_) run_->count_evidence(result);
+  }
   void revise_verdict(scenarios::RunResult& result) const override;
   std::map<std::string, std::string> further_files() const override;
 
@@ -130,7 +135,6 @@ class ServerCluster final : public scenarios::SimCluster {
   void watch();
   bool is_awaited(NodeId node) const;
 
-  bool has_evidence(const scenarios::FaultPeriod& period) const;
   void judge_by_script(scenarios::RunResult& result) const;
 
   const std::shared_ptr<const PreparedServer> server_;
@@ -143,8 +147,8 @@ class ServerCluster final : public scenarios::SimCluster {
   std::map<NodeId, NodeState> nodes_state_;
   scenarios::Nemesis* nemesis_ = nullptr;
   std::function<void()> end_faults_;
-  std::unique_ptr<harness::ScriptRun> run_;  // null until the hosts are open
-  bool have_nodes_talked_ = false;
+  std::unique_ptr<harness::ScriptRun> run_;          // null until the hosts are open
+  std::optional<scenarios::Encounters> encounters_;  // likewise
   bool is_interrupted_ = false;
   std::optional<programs::Failure> failure_;
 };

@@ -26,8 +26,12 @@ void ServerCluster::insert_prepared_disks() {
 
 void ServerCluster::set_disk_fault(NodeId node, const scenarios::DiskFault& fault) {
   SimCluster::set_disk_fault(node, fault);
-  run_->note_disk_errors(
-      node, fault.full || fault.read_error_ppm + fault.write_error_ppm + fault.sync_error_ppm > 0);
+  run_->note_disk_fault(node, fault);
+}
+
+void ServerCluster::power_loss(NodeId node) {
+  SimCluster::power_loss(node);
+  encounters_->note_power_loss(node);
 }
 
 bool ServerCluster::may_go_missing(const std::string& path) const {
@@ -61,9 +65,12 @@ bool ServerCluster::truncate_file(NodeId node, std::int64_t bytes, const Key& wh
   const std::optional<std::string> path = choose_file(node, which);
   if (!path) return false;
   sim::Inode& content = **simulation().disk(node).find(*path);
-  content.resize_durably(content.size() -
-                         std::min(content.size(), static_cast<std::uint64_t>(bytes)));
-  simulation().tell(kTruncated, simulation().trace().name(*path), content.size());
+  const std::uint64_t size = content.size();
+  content.resize_durably(size - std::min(size, static_cast<std::uint64_t>(bytes)));
+  const std::uint64_t name = simulation().trace().name(*path);
+  simulation().tell(kTruncated, name, content.size());
+  // A read that ends at the new end has met the cut.
+  encounters_->note_damage(node, name, std::max<std::uint64_t>(content.size(), 1) - 1, size);
   ++nodes_state_.at(node).truncations;
   return true;
 }
@@ -88,7 +95,9 @@ bool ServerCluster::can_afford(FaultKind kind, NodeId node) const {
 }
 
 void ServerCluster::disk_changed(NodeId node, FaultKind kind, bool undone) {
-  if (!undone) run_->note_mistake(node, kind);
+  if (undone) return;
+  run_->note_mistake(node, kind);
+  encounters_->note_mistake(node, kind);
 }
 
 void ServerCluster::end_mistake(NodeId node, bool undo) {
@@ -97,10 +106,8 @@ void ServerCluster::end_mistake(NodeId node, bool undo) {
 }
 
 void ServerCluster::note_write(NodeId node, const std::string& path) {
-  using enum harness::ScriptRun::Place;
-  if (!run_ || !run_->counts_writes_of(node)) return;
-  const bool is_data = path.starts_with(area_of({}).prefix);
-  run_->note_write(node, path.starts_with('/') ? kElsewhere : is_data ? kData : kDisk, path);
+  if (run_ && path.starts_with('/') && run_->counts_writes_of(node))
+    run_->note_write_elsewhere(node, path);
 }
 
 }  // namespace plumbline::servers

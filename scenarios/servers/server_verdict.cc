@@ -1,12 +1,10 @@
-// The part of ServerCluster that gives the run of its script the evidence of faults, and takes its
-// verdict.
+// The part of ServerCluster that takes the verdict of its script's run.
 
 #include <algorithm>
 
 #include "real/inputs/inputs.h"
 #include "scenarios/explore/temporary_folder.h"
 #include "scenarios/servers/server_cluster.h"
-#include "scenarios/spec/fault_kinds.h"
 #include "sim/simulated_code.h"
 
 namespace plumbline::servers {
@@ -18,29 +16,11 @@ void ServerCluster::after_event(NodeId node) {
   if (!nodes_state_.contains(node)) return;
   if (std::ranges::none_of(nodes(), [this](NodeId one) { return simulation().is_up(one); }))
     script_clients_.all_dead_since = now();
-  if (have_nodes_talked_ || nodes().size() == 1) return;
-  have_nodes_talked_ = std::ranges::any_of(simulation().connections_of(node), [&](NodeId peer) {
-    return peer != node && nodes_state_.contains(peer);
-  });
-}
-
-void ServerCluster::message_sent(NodeId from, std::string_view /*kind*/, BytesView /*payload*/) {
-  have_nodes_talked_ |= nodes_state_.contains(from);
 }
 
 std::string ServerCluster::describe(NodeId node) const {
   if (has_halted(node)) return "halted";
   return leader() == node ? "leader" : script_->role_of(node);
-}
-
-// A fault of the network needs nodes that talk to each other, and one of a disk a node that writes.
-bool ServerCluster::has_evidence(const scenarios::FaultPeriod& period) const {
-  using enum scenarios::Evidence;
-  const scenarios::Evidence needed = shape_of(period.fault.kind).evidence;
-  if (needed == kDroppedPacket || needed == kDelayedPacket)
-    return period.struck && have_nodes_talked_;
-  return period.struck &&
-         (family_of(period.fault.kind) != scenarios::FaultFamily::kDisk || run_->has_any_written());
 }
 
 // With the clients of a script, judge_by_script() checks the history.

@@ -88,6 +88,19 @@ Problem check_swarm(const Swarm& swarm, Mode mode) {
   return {};
 }
 
+Problem check_server(const Scenario& scenario) {
+  if (!scenario.has_server()) return {};
+  std::set<FaultKind> seen;
+  for (const FaultKind kind : scenario.program->server->occasional_faults) {
+    const std::string given =
+        std::string("/program/server/occasional_faults: \"") + name_of(kind) + "\" ";
+    if (!seen.insert(kind).second) return given + "appears twice";
+    if (!fails_calls(kind) && kind != FaultKind::kClockStep)
+      return given + "is neither an error of the disk nor clock-step; move it to /swarm/kinds";
+  }
+  return {};
+}
+
 class FaultCheck {
  public:
   FaultCheck(const Scenario& scenario, const Fault& fault, std::string path)
@@ -96,7 +109,7 @@ class FaultCheck {
   Problem run() const {
     for (const Problem& problem :
          {cluster(), spares(), targets(), aim(), insist(), stay(), where(), trigger(), only(),
-          failover(), count(), duration(), amount(), end()}) {
+          failover(), effect(), count(), duration(), amount(), end()}) {
       if (!problem.empty()) return path_ + problem;
     }
     return {};
@@ -165,6 +178,10 @@ class FaultCheck {
   Problem failover() const {
     if (!fault_.await_failover_ms || shape_.has(FaultShape::kDeposes)) return {};
     return "/await_failover_ms: " + kind() + " does not support it";
+  }
+  Problem effect() const {
+    if (!fault_.await_effect_ms || fails_calls(fault_.kind)) return {};
+    return "/await_effect_ms: " + kind() + " does not support it";
   }
   bool count_fits() const {
     switch (shape_.targets) {
@@ -265,6 +282,7 @@ std::string problem_of(const Scenario& scenario) {
   if (problem.empty()) problem = check_patience(scenario);
   if (problem.empty()) problem = check_workloads(scenario.workloads);
   if (problem.empty() && scenario.swarm) problem = check_swarm(*scenario.swarm, scenario.mode);
+  if (problem.empty()) problem = check_server(scenario);
   if (problem.empty()) problem = check_faults(scenario);
   return problem;
 }

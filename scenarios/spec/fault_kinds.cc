@@ -99,7 +99,7 @@ constexpr FaultShape kShapes[] = {
      kOnProcesses | kOnlyIfNamed | kMayBeAimed | kDeposes | kTakesDown},
     {kKillInDiskCall, "kill-in-disk-call", kProc, kNodes, kSpan, 0, 0, "",
      "The processes are killed during their next disk call, and started again at the end.",
-     kTakesDown},
+     kTakesDown, kDiskCall},
     {kPowerLoss, "power-loss", kProc, kNodes, kSpan, 0, 0, "",
      "The machines lose power, and start again at the end. Of unsynced data only parts survive.",
      kOnHosts | kMayBeAimed | kDeposes | kMayStay | kTakesDown, kWrittenData},
@@ -123,17 +123,17 @@ constexpr FaultShape kShapes[] = {
     {kClockFreeze, "clock-freeze", kClk, kNodes, kSpan, 0, 0, "",
      "The wall clocks stop, and continue at the end.", kOnHosts, kClockRead},
     {kDiskSlow, "disk-slow", kDsk, kNodes, kSpan, 101, 100'000, "percent of normal latency",
-     "Every disk call takes longer.", kAimed | kMayStay, kApplied,
+     "Every disk call takes longer.", kAimed | kMayStay, kDiskCall,
      levels({200, 500}, {1'000, 3'000}, {5'000, 30'000})},
     {kDiskWriteError, "disk-write-error", kDsk, kNodes, kSpan, 1, kMillion, kPpm,
      "Writes fail; a node that halts because of this is started again at the end.", kTakesDown,
-     kApplied, levels({1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000})},
+     kFailedCall, levels({1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000})},
     {kDiskReadError, "disk-read-error", kDsk, kNodes, kSpan, 1, kMillion, kPpm,
      "Reads fail; a node that halts because of this is started again at the end.", kTakesDown,
-     kApplied, levels({1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000})},
+     kFailedCall, levels({1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000})},
     {kDiskSyncError, "disk-sync-error", kDsk, kNodes, kSpan, 1, kMillion, kPpm,
      "Syncs fail; a node that halts because of this is started again at the end.", kTakesDown,
-     kApplied, levels({1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000})},
+     kFailedCall, levels({1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000})},
     {kDiskFull, "disk-full", kDsk, kNodes, kSpan, 0, 2,
      "0: the nodes keep running; 1: they restart; 2: they can use the space that they free",
      "The disks are full; a node that halts because of this is started again at the end.",
@@ -143,10 +143,10 @@ constexpr FaultShape kShapes[] = {
      kOnHosts | kDamages, kDamageRead, levels({1, 1}, {1, 3}, {4, 32})},
     {kLostWrite, "lost-write", kDsk, kNodes, kSpan, 1, 64, "writes",
      "The next writes report success, but some of their sectors keep the old content.", kDamages,
-     kApplied, levels({1, 1}, {1, 2}, {3, 12})},
+     kDamageRead, levels({1, 1}, {1, 2}, {3, 12})},
     {kMisdirectedWrite, "misdirected-write", kDsk, kNodes, kSpan, 1, 64, "writes",
      "The next writes report success, but some of their sectors land elsewhere on the disk.",
-     kDamages, kApplied, levels({1, 1}, {1, 2}, {3, 12})},
+     kDamages, kDamageRead, levels({1, 1}, {1, 2}, {3, 12})},
     {kStaleRead, "stale-read", kDsk, kNodes, kSpan, 1, 64, "reads",
      "The processes are killed and start again halfway; reads then return the content before "
      "the last write.",
@@ -157,7 +157,7 @@ constexpr FaultShape kShapes[] = {
      kTakesDown | kDestroys},
     {kDiskLies, "disk-lies", kDsk, kNodes, kSpan, 0, 0, "",
      "Syncs report success without syncing. This is a control: a power loss must lose data.",
-     kOnlyIfNamed},
+     kOnlyIfNamed, kDiskCall},
     {kAddMember, "add-member", kMem, Targets::kSeat, kSpan, 0, 2,
      "0: voter when it has caught up; 1: learner; 2: voter at once",
      "A spare node is started and added to the group, and removed at the end.", 0, kApplied,
@@ -271,6 +271,10 @@ bool may_be_triggered(FaultKind kind) {
   if (kind == kLeaderHunt || kind == kBridgePartition || kind == kChainedPartition) return false;
   if (!is_simulated(kind)) return false;
   return shape.family == kNet || shape.family == kProc || kind == kDiskSlow;
+}
+
+bool fails_calls(FaultKind kind) {
+  return shape_of(kind).evidence == kFailedCall || shape_of(kind).evidence == kComplaint;
 }
 
 bool may_insist(FaultKind kind) {

@@ -30,7 +30,7 @@ enum class Lasts {
   kEither,   // zero: stays; more: undone at the end
 };
 
-// What shows that a fault has reached a real server.
+// What shows that a fault has reached an unchanged server.
 enum class Evidence {
   kApplied,  // a signal has met a running process, or a function of the script has succeeded
   kDroppedPacket,
@@ -39,7 +39,10 @@ enum class Evidence {
   kClockRead,
   kWrittenData,  // the node has written to the disk while the clients ran
   kDamageRead,
-  kComplaint,  // the node has halted, logged the lack of space, or returned a new error
+  // A call has found no space. A real node shows that by a halt, in its log, or by a new error.
+  kComplaint,
+  kFailedCall,  // with EIO
+  kDiskCall,
 };
 
 // The properties of a kind of fault. What a nemesis does for it is in scenarios/nemesis.
@@ -98,6 +101,8 @@ bool may_be_aimed(FaultKind kind);
 bool is_aimed_when_drawn(FaultKind kind);
 // Whether Fault::trigger means something.
 bool may_be_triggered(FaultKind kind);
+// Whether calls fail while it lasts, with EIO or ENOSPC. Fault::await_effect_ms needs that.
+bool fails_calls(FaultKind kind);
 // Whether Fault::insists means something. Who changes members asks until it is done anyhow.
 bool may_insist(FaultKind kind);
 // Whether it does nothing to nodes that are down. Power may be lost by a machine whose process is

@@ -169,6 +169,9 @@ void fields(V& v, DiskSpec& s) {
     {.doc = "Share of the blocks of 4 KiB under a write that a power loss damages, with their "
             "synced sectors, per million. The node may have to be replaced.",
      .high = kPpmMax});
+  v("file_system", s.file_system,
+    {.doc = "What a power loss may leave of a simulated server's files. linux, the default: what "
+            "ext4 or XFS can leave. posix: all that POSIX allows."});
 }
 
 template <class V>
@@ -313,6 +316,10 @@ void fields(V& v, Fault& s) {
   v("await_failover_ms", s.await_failover_ms,
     {.doc = "Last this long at most until another node leads, and then for duration_us.",
      .high = kDayMsMax});
+  v("await_effect_ms", s.await_effect_ms,
+    {.doc = "Last this long at most until a call of the server has met this fault of its disk, and "
+            "then for duration_us.",
+     .high = kDayMsMax});
 }
 
 template <class V>
@@ -323,6 +330,7 @@ void fields(V& v, Pacing& s) {
     {.doc = "Time between faults.", .high = kDayMsMax, .required = true, .drawn = Drawn::kKept});
   v("await_recovery_ms", s.await_recovery_ms, {.doc = "As of a fault.", .high = kDayMsMax});
   v("await_failover_ms", s.await_failover_ms, {.doc = "As of a fault.", .high = kDayMsMax});
+  v("await_effect_ms", s.await_effect_ms, {.doc = "As of a fault.", .high = kDayMsMax});
 }
 
 template <class V>
@@ -332,6 +340,8 @@ void fields(V& v, ServerSpec& s) {
   v("may_lose_writes", s.may_lose_writes, {.doc = "The server does not promise durability."});
   v("pacing", s.pacing, {.doc = "Each kind of the swarm occurs, one after another."});
   v("own_faults", s.own_faults, {.doc = "Those of the script that a paced swarm adds."});
+  v("occasional_faults", s.occasional_faults,
+    {.doc = "Kinds with which some seeds of a paced swarm end: errors of the disk, and clock-step."});
 }
 
 template <class V>

@@ -161,6 +161,9 @@ struct Fault {
   // limit, the run leaves out the further ones of that sort.
   std::optional<std::int64_t> await_recovery_ms = {};
   std::optional<std::int64_t> await_failover_ms = {};
+  // Limit of a third such wait, for a fault of an unchanged server's disk: its duration begins only
+  // when a call of the server has met it. A wait in vain ends the further ones of this kind only.
+  std::optional<std::int64_t> await_effect_ms = {};
 
   friend bool operator==(const Fault&, const Fault&) = default;
 };
@@ -172,6 +175,7 @@ struct Pacing {
   // See Fault. 0: no fault waits.
   std::int64_t await_recovery_ms = 0;
   std::int64_t await_failover_ms = 0;
+  std::int64_t await_effect_ms = 0;
 
   friend bool operator==(const Pacing&, const Pacing&) = default;
 };
@@ -295,11 +299,15 @@ struct NetworkSpec {
   friend bool operator==(const NetworkSpec&, const NetworkSpec&) = default;
 };
 
+// What a loss of power may leave of the files of an unchanged server: sim::FileSystemRules.
+enum class FileSystem { kLinux, kPosix };
+
 struct DiskSpec {
   Range write_us = {20, 60};
   Range sync_us = {100, 1'000};
   Range capacity_kib = 0;  // of each node; 0: not bounded
   Range torn_block_ppm = 0;
+  std::optional<FileSystem> file_system = {};  // by default kLinux
 
   friend bool operator==(const DiskSpec&, const DiskSpec&) = default;
 };
@@ -326,6 +334,8 @@ struct ServerSpec {
   std::optional<Pacing> pacing = {};
   std::vector<std::string> own_faults = {};
   bool knows_leader = false;  // the system sets it; no file has it
+  // Some seeds of a paced swarm end with these kinds (explore/occasional_faults.h).
+  std::vector<FaultKind> occasional_faults = {};
 
   friend bool operator==(const ServerSpec&, const ServerSpec&) = default;
 };

@@ -14,6 +14,7 @@ namespace {
 constexpr const char* kNumber = "a whole number";
 constexpr const char* kRange = "a whole number or [low, high]";
 constexpr const char* kModes[] = {"safety", "liveness"};
+constexpr const char* kFileSystems[] = {"linux", "posix"};
 constexpr Structure kStructures[] = {Structure::kAny, Structure::kLog, Structure::kState,
                                      Structure::kSnapshot};
 
@@ -167,6 +168,14 @@ void Reader::read(const Json& json, const std::string& path, Mode& value, const 
   }
 }
 
+void Reader::read(const Json& json, const std::string& path, FileSystem& value, const About&) {
+  if (!json.is_string()) return wrong_type(path, R"("linux" or "posix")", json);
+  const auto& name = json.get_ref<const std::string&>();
+  value = name == kFileSystems[0] ? FileSystem::kLinux : FileSystem::kPosix;
+  if (name == kFileSystems[0] || name == kFileSystems[1]) return;
+  fail(path, "unknown file system \"" + name + R"("; use "linux" or "posix")");
+}
+
 void Reader::read(const Json& json, const std::string& path, FaultKind& value, const About&) {
   if (!json.is_string()) return wrong_type(path, "the name of a fault kind", json);
   const auto& name = json.get_ref<const std::string&>();
@@ -208,6 +217,8 @@ Json Writer::write(const Duration& value) {
 
 Json Writer::write(Mode value) { return kModes[value == Mode::kLiveness ? 1 : 0]; }
 
+Json Writer::write(FileSystem value) { return kFileSystems[value == FileSystem::kPosix ? 1 : 0]; }
+
 Json Schema::integer(std::int64_t low, std::int64_t high) {
   return {{"type", "integer"}, {"minimum", low}, {"maximum", high}};
 }
@@ -223,6 +234,8 @@ Json Schema::of(const std::map<std::string, Range>&, const About& about) {
 }
 
 Json Schema::of(Mode, const About&) { return {{"enum", kModes}}; }
+
+Json Schema::of(FileSystem, const About&) { return {{"enum", kFileSystems}}; }
 
 Json Schema::of(Structure, const About&) { return {{"enum", structure_names()}}; }
 

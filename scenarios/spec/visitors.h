@@ -80,6 +80,7 @@ class Reader {
   void read(const Json& json, const std::string& path, Mode& value, const About& about);
   void read(const Json& json, const std::string& path, FaultKind& value, const About& about);
   void read(const Json& json, const std::string& path, Structure& value, const About& about);
+  void read(const Json& json, const std::string& path, FileSystem& value, const About& about);
   template <Described T>
   void read(const Json& json, const std::string& path, T& value, const About&) {
     read_object(json, path, value, problem_);
@@ -132,6 +133,7 @@ class Writer {
   static Json write(const std::map<std::string, Range>& values);
   static Json write(const Duration& value);
   static Json write(Mode value);
+  static Json write(FileSystem value);
   static Json write(FaultKind value) { return name_of(value); }
   static Json write(Structure value) { return name_of(value); }
   template <Described T>
@@ -185,6 +187,7 @@ class Schema {
   static Json of(const Range&, const About& about);
   static Json of(const std::map<std::string, Range>&, const About& about);
   static Json of(Mode, const About&);
+  static Json of(FileSystem, const About&);
   static Json of(FaultKind, const About&);
   static Json of(Structure, const About&);
   template <Described T>

@@ -133,6 +133,8 @@ class SteppedHost : public Host {
       world_.trace.emit(kCalls, done.hash_of_calls);
       next_trace_ = now + kTraceCallsEvery;
     }
+    if (done.has_read_clock && run_->options.on_clock_read)
+      run_->options.on_clock_read(world_.self, done.has_read_wall_clock);
     if (done.next_deadline_ns && unsent_.empty())
       step_at(std::clamp(Instant{*done.next_deadline_ns}, now + kStepGapMin, now + kStepGapMax));
   }

@@ -60,6 +60,8 @@ struct Options {
   // A server has written to a file. The path is one on its disk, or an absolute one if no loss of
   // power reaches the file.
   std::function<void(NodeId server, const std::string& path)> on_write = {};
+  // Called after each step in which a program of the host has read the time.
+  std::function<void(NodeId host, bool is_wall_clock)> on_clock_read = {};
 };
 
 // The supervisor of one run. A Host keeps it alive.

@@ -84,6 +84,8 @@ struct MachineFile {
 struct Done {
   std::uint64_t hash_of_calls = 0;
   std::optional<std::int64_t> next_deadline_ns = {};
+  bool has_read_clock = false;  // in this step
+  bool has_read_wall_clock = false;
 };
 
 using ToSimulator = Vocabulary<Note::Topic::kProcesses, Root, Output, Log, InputRead, Ended,

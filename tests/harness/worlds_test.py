@@ -211,9 +211,10 @@ class Long(Worlds):
         self.check(Run("violation: .*n2 lacks", [CUT], ("n2 refused",), nodes=2,
                        **checks_seal(forgets) | {"quiet_ms": SHORT_MS}))
 
-    def test_nothing_is_tested_if_the_only_node_refuses(self):
-        self.check(Run("indeterminate: .*nothing could be read", [CUT | {"nodes": [1]}],
-                       ("n1 was out of service",), **checks_seal(REFUSES)))
+    def test_the_only_node_may_refuse_but_durability_is_not_established(self):
+        self.check(Run("pass: .*nothing was read in the end", [CUT | {"nodes": [1]}],
+                       ("n1 was out of service", "durability is not established"),
+                       **checks_seal(REFUSES)))
 
     def test_a_node_without_damage_may_not_refuse(self):
         restarts = ('BUG == "read-only" and IS_RESTART', "NODE == 3 and IS_RESTART")

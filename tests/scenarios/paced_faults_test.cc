@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <map>
 #include <set>
 
 #include "scenarios/explore/episodes.h"
@@ -64,6 +65,31 @@ TEST(PacedFaults, BeginWithAFailoverAndThenVary) {
   EXPECT_GT(overlaps, 17);
   EXPECT_GT(quick, 17);
   EXPECT_EQ(targets.size(), 15U);
+}
+
+TEST(OccasionalFaults, AreValidAndEndWithALossOfPowerOrWithoutAnyRestart) {
+  using enum FaultKind;
+  Scenario suite = without_faults(3);
+  suite.swarm = Swarm{.kinds = {kKill, kPause}};
+  Pacing pacing = default_pacing(suite, 2);
+  pacing.await_effect_ms = 15'000;
+  suite.program = {.command = {"server.sh"}};
+  suite.program->server = {.pacing = pacing,
+                           .occasional_faults = {kDiskSyncError, kDiskFull, kClockStep}};
+  std::map<FaultKind, int> endings;
+  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+    KeyedRandom random(seed);
+    const Scenario drawn = draw_for_server(suite, random);
+    ASSERT_EQ(problem_of(drawn), "") << seed;
+    for (const Fault& fault : drawn.faults) {
+      ASSERT_EQ(fault.await_effect_ms.has_value(), fails_calls(fault.kind)) << seed;
+      ASSERT_EQ(fault.amount < 0, fault.kind == kClockStep) << seed;
+    }
+    ++endings[drawn.faults.back().kind];
+  }
+  EXPECT_EQ(endings[kDiskSyncError], 0);
+  for (const FaultKind kind : {kPowerLoss, kDiskFull, kClockStep, kKill})
+    EXPECT_GT(endings[kind], 10) << name_of(kind);
 }
 
 }  // namespace

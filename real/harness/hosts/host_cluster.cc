@@ -270,7 +270,7 @@ void HostCluster::set_disk_fault(NodeId node, const scenarios::DiskFault& fault)
   Host& host = hosts_.at(node);
   host.full_until = fault.full ? TrueTime::never() : now() + kHaltsWithin;
   allow_halts(node);
-  if (script_run() != nullptr) script_run()->note_disk_errors(node, fault.full);
+  if (script_run() != nullptr) script_run()->note_disk_fault(node, fault);
   aside([&] { return host.disk->set_full(fault.full); });
   if (fault.full || script() != nullptr) return;
   // The node may be ending right now, so that the nemesis does not start it again.

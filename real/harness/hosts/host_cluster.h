@@ -82,6 +82,10 @@ class HostCluster final : public ProcessCluster {
     // Damaged files that the server has not read yet, each with the number of the fault's period.
     std::set<std::pair<std::filesystem::path, std::size_t>> unread = {};
     ExtraLogs logs = {};
+    // While its writes counted.
+    bool has_written_data = false;
+    bool has_written_disk = false;  // anywhere on it
+    bool had_mistake = false;       // at any time
   };
 
   HostCluster(real::EventLoop& loop, const scenarios::Scenario& scenario,
@@ -92,7 +96,7 @@ class HostCluster final : public ProcessCluster {
   Status open_links() override { return {}; }
   std::string data_of(NodeId node) const override;
   void place_command(NodeId host, ChildOptions& command) override;
-  bool has_evidence(std::size_t period) const override { return reached_.contains(period); }
+  bool has_evidence(std::size_t period) const override;
   void look_at_hosts() override;
 
   bool has_clock_faults() const;

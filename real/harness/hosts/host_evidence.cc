@@ -26,6 +26,20 @@ void HostCluster::note_evidence(Evidence evidence, const std::set<NodeId>& nodes
   }
 }
 
+// A loss of power and `emptied` reach the whole disk, but the other mistakes only $DATA.
+bool HostCluster::has_evidence(std::size_t period) const {
+  const Fault& fault = fault_periods()[period].fault;
+  if (shape_of(fault.kind).evidence != Evidence::kWrittenData) return reached_.contains(period);
+  const bool is_mistake = family_of(fault.kind) == scenarios::FaultFamily::kOperator;
+  return std::ranges::any_of(hosts_, [&](const auto& one) {
+    const auto& [node, host] = one;
+    if (!fault.nodes.empty() && std::ranges::count(fault.nodes, node.value) == 0) return false;
+    if (is_mistake && !host.had_mistake) return false;
+    return is_mistake && fault.kind != FaultKind::kEmptied ? host.has_written_data
+                                                           : host.has_written_disk;
+  });
+}
+
 // The counters end with their filter.
 void HostCluster::count_packets(NodeId node) {
   const Host& host = hosts_.at(node);
@@ -101,21 +115,20 @@ void HostCluster::copy_logs(NodeId node) {
 }
 
 void HostCluster::look_for_data(NodeId node) {
-  const Host& host = hosts_.at(node);
+  Host& host = hosts_.at(node);
   if (script_run() == nullptr || !host.disk->has_power()) return;
-  const auto look = [&](const std::string& folder, ScriptRun::Place place) {
-    if (DataFiles(folder).was_written_since(host.ready_at)) script_run()->note_write(node, place);
+  const auto was_written = [&](const std::string& folder) {
+    return DataFiles(folder).was_written_since(host.ready_at);
   };
-  look(data_of(node), ScriptRun::Place::kData);
-  look(host_changes(node), ScriptRun::Place::kDisk);
-  look(host_tmpdir(node), ScriptRun::Place::kDisk);
+  host.has_written_data = host.has_written_data || was_written(data_of(node));
+  host.has_written_disk = host.has_written_disk || host.has_written_data ||
+                          was_written(host_changes(node)) || was_written(host_tmpdir(node));
 }
 
 // The end of a process closes its files, which looks like a write.
 void HostCluster::note_stray_writes(NodeId node, const std::set<std::string>& paths) {
   if (script_run() == nullptr || !is_up(node) || !script_run()->counts_writes_of(node)) return;
-  for (const std::string& path : paths)
-    script_run()->note_write(node, ScriptRun::Place::kElsewhere, path);
+  for (const std::string& path : paths) script_run()->note_write_elsewhere(node, path);
 }
 
 }  // namespace plumbline::harness

@@ -78,6 +78,7 @@ void HostCluster::empty_other_folders(NodeId node) {
 void HostCluster::make_mistake(const Fault& fault, NodeId node) {
   clear_host(node);
   look_for_data(node);
+  hosts_.at(node).had_mistake = true;
   if (script_run() != nullptr) script_run()->note_mistake(node, fault.kind);
   const Key which = Key("nemesis.missing_file").with(fault.id).with(node).with(mistakes_++);
   aside([&, draw = random().bits(which)] { return exposed_files(node).make_mistake(fault, draw); });

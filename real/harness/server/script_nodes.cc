@@ -13,6 +13,15 @@ namespace {
 
 constexpr Duration kRestartAfter = seconds(1);
 constexpr Duration kRunsOnDamageFor = seconds(1);
+constexpr Duration kRefusesAfterIoErrorFor = seconds(3);
+
+// Some servers stop by a deliberate segmentation fault, but those first log the reason.
+bool is_accident(ProcessEnd end, std::string_view log) {
+  constexpr std::string_view kErrors[] = {"nput/output error", "I/O error", "o space left", "EIO",
+                                          "ENOSPC"};
+  return end.by_signal && end.code == SIGSEGV &&
+         std::ranges::none_of(kErrors, [&](auto error) { return log.find(error) != log.npos; });
+}
 
 }  // namespace
 
@@ -30,6 +39,10 @@ void ScriptRun::supervise(NodeId node, NodeState& state) {
   const bool is_settled = state.may_refuse && phase_ > Phase::kFaults;
   state.may_refuse = is_damaged(node) && has_waited && (is_settled || refuses_clients(node));
   const bool has_halted = cluster.has_halted(node);
+  // After EIO a server cannot know what its files hold, so it may refuse until it is restarted.
+  if (state.had_io_error && calm_since(world_.periods) < now() - kRefusesAfterIoErrorFor &&
+      refuses_clients(node))
+    state.restarts_at = now();
   if (state.restarts_at && *state.restarts_at <= now()) {
     state.restarts_at.reset();
     if (!cluster.is_up(node) && !has_halted) return;
@@ -53,7 +66,8 @@ void ScriptRun::note_restart(NodeId node) {
   NodeState& state = nodes_.at(node);
   state.started = now();
   state.was_ready = false;
-  state.had_disk_errors = state.has_disk_errors;
+  state.had_disk_errors = state.is_disk_full;
+  state.had_io_error = false;
   state.exit.reset();
   state.restarts_at.reset();
 }
@@ -67,8 +81,8 @@ void ScriptRun::note_exit(NodeId node, ProcessEnd end, bool was_asked, std::stri
       programs::failure_of(scenarios::name_of(node), {"exit", end.text()}, last);
   NodeState& state = nodes_.at(node);
   state.exit = failure.sentence;
-  const bool has_cause = state.had_disk_errors || state.mistake || is_damaged(node) ||
-                         state.has_own_fault() || script_.is_moving(node) ||
+  const bool has_cause = (state.had_disk_errors && !is_accident(end, log)) || state.mistake ||
+                         is_damaged(node) || state.has_own_fault() || script_.is_moving(node) ||
                          (file().restarts_on_exit() && phase_ != Phase::kStart);
   if (has_cause) return;
   if (end.code == 0) failure.sentence += "; a server must stay in the foreground";
@@ -77,10 +91,18 @@ void ScriptRun::note_exit(NodeId node, ProcessEnd end, bool was_asked, std::stri
 
 // ---- disks ----
 
-void ScriptRun::note_disk_errors(NodeId node, bool has_errors) {
+// A server may learn of a full disk without a failed call, from statfs.
+void ScriptRun::note_disk_fault(NodeId node, const scenarios::DiskFault& fault) {
   NodeState& state = nodes_.at(node);
-  state.has_disk_errors = has_errors;
-  state.had_disk_errors = state.had_disk_errors || has_errors;
+  state.is_disk_full = fault.full;
+  state.has_disk_errors =
+      fault.full || fault.read_error_ppm + fault.write_error_ppm + fault.sync_error_ppm > 0;
+  state.had_disk_errors = state.had_disk_errors || fault.full;
+}
+
+void ScriptRun::note_io_error(NodeId node) {
+  NodeState& state = nodes_.at(node);
+  state.had_disk_errors = state.had_io_error = true;
 }
 
 void ScriptRun::note_damage(NodeId node) { nodes_.at(node).restarts_at = now() + kRunsOnDamageFor; }
@@ -88,7 +110,6 @@ void ScriptRun::note_damage(NodeId node) { nodes_.at(node).restarts_at = now() +
 void ScriptRun::note_mistake(NodeId node, scenarios::FaultKind kind) {
   using enum scenarios::FaultKind;
   NodeState& state = nodes_.at(node);
-  state.had_mistake = true;
   state.mistake = kind;
   state.is_mistake_open = kind == kMissingFile || kind == kSiblingDisk;
 }
@@ -141,21 +162,13 @@ bool ScriptRun::counts_writes_of(NodeId node) const {
 }
 
 // In the preflight, a runtime may still fill its caches of compiled code.
-void ScriptRun::note_write(NodeId node, Place place, const std::string& path) {
+void ScriptRun::note_write_elsewhere(NodeId node, const std::string& path) {
   constexpr std::size_t kPathsMax = 1'000;
-  if (place != Place::kElsewhere) {
-    nodes_.at(node).written.insert(place);
-    return;
-  }
   const bool is_log = std::ranges::any_of(file().declared().logs, [&](const std::string& pattern) {
     return ::fnmatch(pattern.c_str(), path.c_str(), 0) == 0;
   });
   if (phase_ >= Phase::kFaults && !is_log && writers_elsewhere_.size() < kPathsMax)
     writers_elsewhere_.emplace(path, node);
-}
-
-bool ScriptRun::has_any_written() const {
-  return std::ranges::any_of(nodes_, [](const auto& one) { return !one.second.written.empty(); });
 }
 
 // ---- own faults ----

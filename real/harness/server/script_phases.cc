@@ -81,6 +81,11 @@ bool is_paced(const scenarios::Scenario& scenario) {
   });
 }
 
+bool is_occasional(const scenarios::Scenario& scenario, scenarios::FaultKind kind) {
+  return scenario.has_server() && std::ranges::count(scenario.drawn_kinds, kind) > 0 &&
+         std::ranges::count(scenario.program->server->occasional_faults, kind) > 0;
+}
+
 std::optional<scenarios::Fault> further_try(const scenarios::Scenario& scenario,
                                             const std::vector<scenarios::FaultPeriod>& periods,
                                             const std::vector<scenarios::FaultPeriod>& evident) {
@@ -95,7 +100,7 @@ std::optional<scenarios::Fault> further_try(const scenarios::Scenario& scenario,
   }
   for (const auto& [kind, tries] : by_kind) {
     const auto planned = std::ranges::count(scenario.faults, kind, &Fault::kind);
-    if (std::ssize(tries) >= planned + kFurtherTriesMax ||
+    if (is_occasional(scenario, kind) || std::ssize(tries) >= planned + kFurtherTriesMax ||
         shape_of(kind).evidence == scenarios::Evidence::kApplied ||
         std::ranges::any_of(tries, &scenarios::FaultPeriod::struck))
       continue;

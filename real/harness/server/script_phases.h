@@ -15,6 +15,8 @@ namespace plumbline::harness {
 TrueTime calm_since(const std::vector<scenarios::FaultPeriod>& periods);
 // Whether some faults wait for the server, so that their end is not known in advance.
 bool is_paced(const scenarios::Scenario& scenario);
+// Only some seeds have this kind. Many servers never meet it, so it gets no further try or caution.
+bool is_occasional(const scenarios::Scenario& scenario, scenarios::FaultKind kind);
 
 // One more fault of a kind that has not reached the server, at other nodes if possible. Nothing if
 // each kind has reached it or has had its further tries. `periods` are those of the run so far, and

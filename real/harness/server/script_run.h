@@ -31,11 +31,13 @@ struct ScriptWorld {
   std::function<void()> finish_clients;
   // Whether a fault has changed or cut a file of the node.
   std::function<bool(NodeId)> is_damaged;
-  // Whether the fault of this period has reached the server. It is asked only for the evidence
-  // that the run cannot see itself: packets, clocks, reads and complaints.
+  // Whether the fault of this period has reached the server. It is not asked for
+  // Evidence::kApplied.
   std::function<bool(std::size_t period)> has_evidence;
   // Null unless the clients are those of a store, whose own checks then give the verdict.
   const scenarios::Observer* store = nullptr;
+  // "3 failed calls, 412 lost bytes", if the world counts what the faults have met.
+  std::function<std::string()> describe_evidence = [] { return std::string(); };
 };
 
 // One run of a server's script, for `sim` and `real` alike. It leads through the phases, acts as
@@ -48,7 +50,6 @@ class ScriptRun {
  public:
   // In kRecovery the faults are healed. In kEnding the clients know that, and finish.
   enum class Phase { kStart, kPreflight, kFaults, kRecovery, kEnding };
-  enum class Place { kData, kDisk, kElsewhere };  // kDisk: on the host's disk, outside of $DATA
 
   explicit ScriptRun(ScriptWorld world);
 
@@ -79,16 +80,17 @@ class ScriptRun {
   void note_restart(NodeId node);
   // The server has ended, but not by a kill. `was_asked`: after SIGTERM. `log` is its output.
   void note_exit(NodeId node, ProcessEnd end, bool was_asked, std::string_view log);
-  void note_disk_errors(NodeId node, bool has_errors);
+  void note_disk_fault(NodeId node, const scenarios::DiskFault& fault);
+  // A call of the node has failed with EIO.
+  void note_io_error(NodeId node);
   // The node soon restarts, because many servers read their files only at their start.
   void note_damage(NodeId node);
   void note_mistake(NodeId node, scenarios::FaultKind kind);
   void note_end_of_mistake(NodeId node, bool is_undone);
   // A start writes settings and logs, so only later writes show where a server keeps its data.
   bool counts_writes_of(NodeId node) const;
-  // REQUIRES: counts_writes_of() held at the time of the write.
-  void note_write(NodeId node, Place place, const std::string& path = "");
-  bool has_any_written() const;
+  // To a file that no loss of power reaches. REQUIRES: counts_writes_of().
+  void note_write_elsewhere(NodeId node, const std::string& path);
   void set_own_fault(const scenarios::Fault& fault, NodeId node, bool begins);
   bool has_own_fault_struck(const scenarios::Fault& fault) const;
   // Whether the undoing of a fault is still under way.
@@ -101,6 +103,10 @@ class ScriptRun {
   // -- script_verdict.cc
   // The periods of the faults. Those have struck that are known to have reached the server.
   std::vector<scenarios::FaultPeriod> evident_periods() const;
+  // For Cluster::has_met().
+  bool has_met(const scenarios::Fault& fault) const;
+  // Makes the periods and the tallies of the result agree with the evidence.
+  void count_evidence(scenarios::RunResult& result) const;
   // What keeps the run from finishing, the most telling first.
   std::vector<scenarios::Stall> stalls() const;
   // Why faults that were made have tested nothing.
@@ -122,16 +128,16 @@ class ScriptRun {
     TrueTime started = {};
     // These are about the process of that start.
     bool was_ready = false;
-    bool had_disk_errors = false;
+    bool had_disk_errors = false;  // a call has failed with EIO, or the disk was full
+    bool had_io_error = false;
     std::optional<std::string> exit = {};  // how it has ended
     std::optional<TrueTime> restarts_at = {};
 
     bool has_disk_errors = false;
-    bool had_mistake = false;                          // at any time
+    bool is_disk_full = false;
     std::optional<scenarios::FaultKind> mistake = {};  // the latest, unless it was undone
     bool is_mistake_open = false;                      // the operator may still undo it
     bool may_refuse = false;
-    std::set<Place> written = {};
     std::map<std::uint32_t, OwnFault> own_faults = {};
 
     bool has_own_fault() const;
@@ -155,7 +161,7 @@ class ScriptRun {
   bool is_damaged(NodeId node) const;
   bool refuses_clients(NodeId node) const;
 
-  bool has_written_for(const scenarios::Fault& fault) const;
+  bool has_lost_all_nodes() const;
   bool had_fault_of_disk() const;
   std::string describe_writes_elsewhere() const;
   std::optional<scenarios::Violation> find_standstill() const;

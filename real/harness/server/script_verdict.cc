@@ -45,11 +45,15 @@ std::string missing_evidence(scenarios::FaultKind kind) {
       return head + "; it needs a calm cluster, and a node that writes to $DATA; raise --time";
     case kDamageRead:
       return head +
-             ", because no damaged file was read; set FILES_TO_DAMAGE to the files with its data";
+             ", because the damage was not read; set FILES_TO_DAMAGE to the files with its data";
     case kComplaint:
       return head +
-             ", which reported no error and may have reserved its space; raise --rate or "
+             ", which showed no lack of space and may have reserved it; raise --rate or "
              "--fault-length";
+    case kFailedCall:
+    case kDiskCall:
+      return head +
+             ", because its node made no such call meanwhile; raise --rate or --fault-length";
     case kApplied: break;
   }
   return head + "; " + advice_for_effect(kind);
@@ -89,24 +93,6 @@ checker::CheckResult check_script_history(const scenarios::Scenario& scenario,
   return checked;
 }
 
-// Makes the periods and the tallies agree with the evidence.
-void count_evidence(const scenarios::Scenario& scenario,
-                    const std::vector<scenarios::FaultPeriod>& evident, RunResult& result) {
-  std::map<scenarios::FaultKind, std::uint64_t> reached;
-  for (const scenarios::FaultPeriod& one : evident) {
-    reached[one.fault.kind] += one.struck ? 1 : 0;
-    for (scenarios::FaultPeriod& period : result.fault_periods) {
-      if (period.fault.id == one.fault.id && period.started == one.started)
-        period.struck = one.struck;
-    }
-  }
-  for (auto& [kind, tally] : result.faults) {
-    tally.is_by_chance = std::ranges::count(scenario.drawn_kinds, kind) > 0;
-    if (shape_of(kind).evidence != Evidence::kApplied)
-      tally.struck = std::min(tally.struck, reached[kind]);
-  }
-}
-
 // Why the run is no pass: a kind that the user has named never struck, or none did.
 std::optional<std::string> lack_of_evidence(const scenarios::RunResult& result) {
   const bool has_any_struck =
@@ -120,7 +106,7 @@ std::optional<std::string> lack_of_evidence(const scenarios::RunResult& result) 
 
 // For a pass: "2 failovers, 5 restarts; faults: partition (2), kill (1); ...".
 std::string describe_tested(const scenarios::RunResult& result, const ScriptObserver& script,
-                            const scenarios::Stages& stages) {
+                            const scenarios::Stages& stages, const std::string& evidence) {
   std::string faults;
   std::string missed;
   for (const auto& [kind, tally] : result.faults) {
@@ -131,6 +117,7 @@ std::string describe_tested(const scenarios::RunResult& result, const ScriptObse
   std::string text = script.node_count() > 1 ? failovers_text(script) + ", " : "";
   text += checker::count_text(script.restarts(), "restart");
   text += faults.empty() ? ", no faults" : "; faults: " + faults;
+  if (!evidence.empty()) text += "; they caused " + evidence;
   if (!missed.empty()) text += "; without effect: " + missed;
   const checker::History& history = result.history;
   const bool has_node_left = stages.absent && stages.absent->size() < script.node_count();
@@ -255,28 +242,40 @@ std::vector<std::string> cautions_about_ending(const scenarios::Stages& stages,
 
 // ---- what was tested ----
 
-// A loss of power and `emptied` reach the whole disk, but the other mistakes only $DATA.
-bool ScriptRun::has_written_for(const scenarios::Fault& fault) const {
-  const bool is_mistake = family_of(fault.kind) == scenarios::FaultFamily::kOperator;
-  return std::ranges::any_of(nodes_, [&](const auto& one) {
-    const auto& [node, state] = one;
-    if (!fault.nodes.empty() && std::ranges::count(fault.nodes, node.value) == 0) return false;
-    if (is_mistake && !state.had_mistake) return false;
-    return is_mistake && fault.kind != scenarios::FaultKind::kEmptied
-               ? state.written.contains(Place::kData)
-               : !state.written.empty();
-  });
-}
-
 std::vector<scenarios::FaultPeriod> ScriptRun::evident_periods() const {
   std::vector<scenarios::FaultPeriod> periods = world_.periods;
   for (std::size_t i = 0; i < periods.size(); ++i) {
-    const Evidence needed = shape_of(periods[i].fault.kind).evidence;
-    if (needed == Evidence::kApplied) continue;
-    periods[i].struck = needed == Evidence::kWrittenData ? has_written_for(periods[i].fault)
-                                                         : world_.has_evidence(i);
+    if (shape_of(periods[i].fault.kind).evidence != Evidence::kApplied)
+      periods[i].struck = world_.has_evidence(i);
   }
   return periods;
+}
+
+bool ScriptRun::has_met(const scenarios::Fault& fault) const {
+  for (std::size_t i = world_.periods.size(); i-- > 0;) {
+    if (world_.periods[i].fault.id == fault.id) return world_.has_evidence(i);
+  }
+  return false;
+}
+
+void ScriptRun::count_evidence(RunResult& result) const {
+  std::map<scenarios::FaultKind, std::uint64_t> reached;
+  for (const scenarios::FaultPeriod& one : evident_periods()) {
+    reached[one.fault.kind] += one.struck ? 1 : 0;
+    for (scenarios::FaultPeriod& period : result.fault_periods) {
+      if (period.fault.id == one.fault.id && period.started == one.started)
+        period.struck = one.struck;
+    }
+  }
+  for (auto& [kind, tally] : result.faults) {
+    tally.is_by_chance = std::ranges::count(world_.scenario.drawn_kinds, kind) > 0;
+    if (shape_of(kind).evidence != Evidence::kApplied)
+      tally.struck = std::min(tally.struck, reached[kind]);
+  }
+}
+
+bool ScriptRun::has_lost_all_nodes() const {
+  return !nodes_.empty() && lost_nodes().size() == nodes_.size();
 }
 
 bool ScriptRun::had_fault_of_disk() const {
@@ -301,15 +300,18 @@ std::string ScriptRun::describe_writes_elsewhere() const {
 
 std::optional<std::string> ScriptRun::doubt() const {
   std::map<std::string, bool> has_struck;
-  for (const scenarios::FaultPeriod& period : world_.periods) {
-    const scenarios::FaultKind kind = period.fault.kind;
-    if (kind == scenarios::FaultKind::kOwn)
+  std::optional<bool> has_loss_struck;
+  for (const scenarios::FaultPeriod& period : evident_periods()) {
+    const scenarios::FaultShape& shape = shape_of(period.fault.kind);
+    if (shape.kind == scenarios::FaultKind::kOwn)
       has_struck[name_of_own(file(), period.fault)] |= period.struck;
-    // Damage also reaches a server that only reads its files.
-    if (!is_of_disk(kind) || shape_of(kind).evidence == Evidence::kDamageRead || has_any_written())
-      continue;
+    if (shape.evidence == Evidence::kWrittenData &&
+        shape.family == scenarios::FaultFamily::kProcess)
+      has_loss_struck = has_loss_struck.value_or(false) || period.struck;
+  }
+  if (has_loss_struck == false) {
     const std::string elsewhere = describe_writes_elsewhere();
-    return "faults of the disk had no effect, because the nodes wrote nothing to $DATA while the "
+    return "losses of power had no effect, because their nodes wrote nothing to $DATA while the "
            "clients ran; " +
            (elsewhere.empty() ? "" : elsewhere + "; ") + kAdviceForData;
   }
@@ -329,9 +331,9 @@ std::optional<std::string> ScriptRun::find_untested(const RunResult& result) con
   const scenarios::GeneratorInfo* const workload =
       scenarios::generator_named(scenario.workloads.front().kind);
   if (workload != nullptr && workload->reads != scenarios::GeneratorInfo::Reads::kNever &&
-      std::ranges::none_of(result.history.operations, checker::is_final_read))
-    return "all nodes have halted or refuse their clients over damaged files, so nothing could be "
-           "read in the end";
+      std::ranges::none_of(result.history.operations, checker::is_final_read) &&
+      !has_lost_all_nodes())
+    return "no node that serves clients was in service, so nothing could be read in the end";
   return lack_of_evidence(result);
 }
 
@@ -400,21 +402,27 @@ void ScriptRun::judge(const checker::CheckOptions& options,
                       std::vector<checker::Report> own_reports, bool is_interrupted,
                       RunResult& result) const {
   PLUMB_ASSERT(is_stopped_ && world_.store == nullptr);
-  count_evidence(world_.scenario, evident_periods(), result);
+  count_evidence(result);
   if (is_interrupted || failure_) drop_final_reads(result.history);
   result.checked =
       check_script_history(world_.scenario, result.history, options, std::move(own_reports));
   decide({is_interrupted, failure_, standstill_, find_untested(result)}, world_.recorder, result);
-  if (result.verdict == RunVerdict::kPass)
-    result.sentence = "tested: " + describe_tested(result, script_, stages_);
   result.cautions = list_cautions(options, result);
-  const std::string elsewhere = describe_writes_elsewhere();
-  if (elsewhere.empty() || result.verdict != RunVerdict::kPass) return;
-  std::erase_if(result.checked.reports,
-                [](const checker::Report& one) { return one.property == "durability"; });
-  result.sentence += "; " + elsewhere;
-  result.cautions.push_back("durability is not established: " + elsewhere + "; " + kAdviceForData +
-                            ", and name logs in EXTRA_LOGS");
+  if (result.verdict != RunVerdict::kPass) return;
+  result.sentence =
+      "tested: " + describe_tested(result, script_, stages_, world_.describe_evidence());
+  const auto doubt_durability = [&](const std::string& reason, const std::string& advice) {
+    std::erase_if(result.checked.reports,
+                  [](const checker::Report& one) { return one.property == "durability"; });
+    result.sentence += "; " + reason;
+    result.cautions.push_back("durability is not established: " + reason + advice);
+  };
+  if (const std::string elsewhere = describe_writes_elsewhere(); !elsewhere.empty())
+    doubt_durability(elsewhere,
+                     "; " + (kAdviceForData + std::string(", and name logs in EXTRA_LOGS")));
+  if (has_lost_all_nodes() &&
+      std::ranges::none_of(result.history.operations, checker::is_final_read))
+    doubt_durability("no node served its damaged files, so nothing was read in the end", "");
 }
 
 std::vector<std::string> ScriptRun::cautions_about_nodes(const RunResult& result) const {
@@ -443,7 +451,8 @@ std::vector<std::string> ScriptRun::list_cautions(const checker::CheckOptions& o
     cautions.push_back("the script calls its function " + name +
                        "() itself, so plumbline does not");
   for (const auto& [kind, tally] : result.faults) {
-    if (was_missed(result, kind) && tally.is_by_chance && phase_ > Phase::kFaults)
+    if (was_missed(result, kind) && tally.is_by_chance && phase_ > Phase::kFaults &&
+        !is_occasional(world_.scenario, kind))
       cautions.push_back(missing_evidence(kind));
   }
   if (auto unaccounted = describe_unaccounted(result.history)) cautions.push_back(*unaccounted);

@@ -42,11 +42,13 @@ void ClockPage::publish(const Scheduler& scheduler, Nanos wall_offset) {
               wall_offset,
               kUptimeAtStart,
               kWallClocks,
-              kWallClocks | kSteadyClocks};
+              kWallClocks | kSteadyClocks,
+              0};
 }
 
-void ClockPage::count_reads(Scheduler& scheduler) const {
+void ClockPage::count_reads(Scheduler& scheduler) {
   if (values_ == nullptr) return;
+  read_clocks_ |= values_->read_clocks;
   while (scheduler.reads_left() > std::max(values_->reads_left, 0L)) scheduler.read_clock();
 }
 

@@ -2,6 +2,7 @@
 
 #include <ctime>
 #include <string>
+#include <utility>
 
 #include "sim/supervisor/scheduler.h"
 #include "sim/supervisor/traced/tracee.h"
@@ -35,11 +36,17 @@ class ClockPage {
 
   // Before the scheduler's thread runs, and after it has stopped.
   void publish(const Scheduler& scheduler, Nanos wall_offset);
-  void count_reads(Scheduler& scheduler) const;
+  void count_reads(Scheduler& scheduler);
+
+  // For a read by a system call. REQUIRES: 0 <= clock < 64.
+  void note_read(int clock) { read_clocks_ |= Word{1} << clock; }
+  // The set of the clocks that were read since the last call.
+  Word take_read_clocks() { return std::exchange(read_clocks_, 0); }
 
  private:
   int file_;
   ClockValues* values_ = nullptr;
+  Word read_clocks_ = 0;
 };
 
 }  // namespace plumbline::programs::supervisor

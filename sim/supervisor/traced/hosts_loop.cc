@@ -45,7 +45,8 @@ process_note::Done done_note(const Host& host) {
     const std::optional<Nanos> deadline = model->next_deadline();
     if (deadline && (!first || deadline < first)) first = deadline;
   }
-  return {host.program.hash_of_calls, first};
+  const Word clocks = host.program.clock_page.take_read_clocks();
+  return {host.program.hash_of_calls, first, clocks != 0, (clocks & kWallClocks) != 0};
 }
 
 class AllHosts {

@@ -21,6 +21,7 @@ bool is_cpu_clock(int clock) {
 
 Nanos read_clock(Program& program, const Thread& thread, int clock) {
   const Nanos now = program.scheduler.read_clock();
+  if (is_clock_in(kWallClocks | kSteadyClocks, clock)) program.clock_page.note_read(clock);
   if (!is_cpu_clock(clock)) return now + offset_of(program, thread, clock);
   // A negative clock has the complement of an id, and three more bits. The id 0 is the caller.
   const ThreadId id = clock < -8 ? ~(clock >> 3) : thread.id;

@@ -79,6 +79,7 @@ plumbline_vdso_code:
   cmpq $0, 16(%r8)        # reads_left
   jle 2f
   decq 16(%r8)
+  bts %rcx, 56(%r8)       # read_clocks
   mov 8(%r8), %rax        # tick
   add %rax, (%r8)         # last_reading
   mov 32(%r8), %rax       # steady_offset

@@ -16,6 +16,7 @@ struct ClockValues {
   long steady_offset;
   unsigned long wall_clocks;
   unsigned long known_clocks;
+  unsigned long read_clocks;  // the library adds each one that it reads
 };
 
 // A shared library of less than a page, with the functions and the version of the kernel's vDSO.

@@ -1,0 +1,89 @@
+#include "scenarios/explore/occasional_faults.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "scenarios/spec/fault_kinds.h"
+#include "scenarios/spec/scenario_file.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+using enum FaultKind;
+
+constexpr std::uint64_t kHalfPpm = 500'000;
+constexpr std::uint64_t kOnPpm = 400'000;  // of each kind
+
+Key occasional_key(const char* what) { return Key("swarm.occasional", what); }
+
+std::vector<FaultKind> draw_kinds(const std::vector<FaultKind>& allowed, KeyedRandom& random) {
+  std::vector<FaultKind> kinds;
+  for (const FaultKind kind : allowed) {
+    const Key key = occasional_key(name_of(kind));
+    if (!random.chance(key, kOnPpm)) continue;
+    const auto place =
+        static_cast<std::ptrdiff_t>(random.below(key.of("swarm.place"), kinds.size() + 1));
+    kinds.insert(kinds.begin() + place, kind);
+  }
+  const bool ends_full =
+      random.chance(occasional_key("ends_full"), kHalfPpm) && std::erase(kinds, kDiskFull) > 0;
+  if (std::ranges::any_of(kinds, fails_calls)) {
+    if (random.chance(occasional_key("restarts"), kHalfPpm)) kinds.push_back(kKill);
+    kinds.push_back(kPowerLoss);
+  }
+  if (ends_full) kinds.push_back(kDiskFull);
+  return kinds;
+}
+
+// Only a wrong clock needs time. An error waits for a call, and a restart for the recovery.
+Duration draw_length(FaultKind kind, const Pacing& pacing, KeyedRandom& random, const Key& key) {
+  const auto longest_ms = static_cast<std::uint64_t>(pacing.length_ms.high);
+  const std::uint64_t ms = kind == kClockStep ? random.between(key, longest_ms / 2, longest_ms)
+                                              : random.between(key, 0, longest_ms / 4);
+  return milliseconds(std::max<std::int64_t>(1, static_cast<std::int64_t>(ms)));
+}
+
+// Errors of a few calls let the next ones succeed, which a server must not take for a repair. The
+// clock goes back by 2 s to about half an hour.
+std::int64_t draw_amount(FaultKind kind, KeyedRandom& random, const Key& key) {
+  if (kind == kClockStep) return -(std::int64_t{2'000} << random.below(key, 11));
+  if (shape_of(kind).evidence != Evidence::kFailedCall) return 0;
+  return random.chance(key, kHalfPpm) ? 1'000'000 : 200'000;
+}
+
+}  // namespace
+
+void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
+  const ServerSpec& server = *drawn.program->server;
+  const Pacing& pacing = *server.pacing;
+  const auto node = static_cast<std::uint32_t>(
+      1 +
+      random.below(occasional_key("node"), static_cast<std::uint64_t>(drawn.cluster.nodes.low)));
+  Duration end;
+  std::uint32_t id = 0;
+  for (const Fault& fault : drawn.faults) {
+    end = std::max(end, fault.at + fault.duration);
+    id = std::max(id, fault.id);
+  }
+  for (const FaultKind kind : draw_kinds(server.occasional_faults, random)) {
+    const Key key = occasional_key(name_of(kind));
+    Fault fault{.id = ++id,
+                .kind = kind,
+                .at = end + milliseconds(pacing.interval_ms.low),
+                .duration = draw_length(kind, pacing, random, key.of("swarm.length")),
+                .nodes = {node},
+                .amount = draw_amount(kind, random, key.of("swarm.amount"))};
+    if (pacing.await_recovery_ms > 0) fault.await_recovery_ms = pacing.await_recovery_ms;
+    if (pacing.await_effect_ms > 0 && fails_calls(kind))
+      fault.await_effect_ms = pacing.await_effect_ms;
+    end = fault.at + fault.duration;
+    const bool is_demanded = std::ranges::count(drawn.faults, kind, &Fault::kind) > 0;
+    if (!is_demanded && std::ranges::count(drawn.drawn_kinds, kind) == 0)
+      drawn.drawn_kinds.push_back(kind);
+    drawn.faults.push_back(std::move(fault));
+    const Duration excess = end - faults_end(drawn);
+    if (excess.ns > 0) drawn.duration_ms += excess.ns / 1'000'000 + 1 + pacing.interval_ms.low;
+  }
+}
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,18 @@
+#pragma once
+
+#include "nodes/base/keyed_random.h"
+#include "scenarios/spec/scenario.h"
+
+namespace plumbline::scenarios {
+
+// Appends some of the server's occasional faults to the paced ones, all for one node, and lets the
+// scenario grow for them. A run need not have an effect of them.
+//
+// An error of a disk shows only in what comes after it. So a loss of power follows the errors, in
+// some seeds after a kill. But half of the full disks come last, because any restart would hide a
+// server that never writes again.
+//
+// REQUIRES: the scenario is drawn, and its server has a pacing.
+void add_occasional_faults(Scenario& drawn, KeyedRandom& random);
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,7 @@
+add_executable(tiny_store main.cc engines.cc)
+target_compile_features(tiny_store PRIVATE cxx_std_20)
+target_compile_options(tiny_store PRIVATE -O0)
+target_include_directories(tiny_store PRIVATE ${plumbline_SOURCE_DIR})
+target_link_libraries(tiny_store PRIVATE Threads::Threads)
+plumbline_script(bugs PROGRAMS $<TARGET_FILE:tiny_store> CASES Short Long)
+plumbline_script(faults PROGRAMS $<TARGET_FILE:tiny_store>)

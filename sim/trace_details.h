@@ -57,6 +57,10 @@ struct TraceDetails {
   std::vector<Handover> handovers = {};
   std::vector<Call> calls = {};
   std::map<std::uintptr_t, Call> open_calls = {};  // their order varies, and must not matter
+  // For `replay --strace`: these nodes pass the system calls of their programs, one on each line,
+  // to the function. Both are set before the first event.
+  std::set<NodeId> straced = {};
+  std::function<void(NodeId, std::string_view lines)> take_system_calls = {};
 
   void note_taken(const Handover& handover);
   // If the caller has named the call in this event, that name replaces the one in `call`.
@@ -67,5 +71,9 @@ struct TraceDetails {
   // The members of the header, each after a comma.
   std::string json_members() const;
 };
+
+inline bool is_straced(const TraceDetails* details, NodeId node) {
+  return details != nullptr && details->straced.contains(node);
+}
 
 }  // namespace plumbline::sim

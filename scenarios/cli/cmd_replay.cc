@@ -12,6 +12,7 @@
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/replay_comparison.h"
 #include "scenarios/cli/replay_process.h"
+#include "scenarios/cli/strace_option.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/cli/witness_lines.h"
@@ -212,17 +213,22 @@ Exit report_replay(const ReplayArguments& arguments, const scenarios::RunFile& f
 Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
                  const scenarios::Recording& recording) {
   std::optional<StdoutToStderr> diverted(std::in_place);
+  StracedCalls calls;
   std::optional<scenarios::GuardedRun> guarded;
   scenarios::SimRun& run = *guarded.emplace(recording.request, [&](scenarios::SimRun& dying) {
     return recording.write_unfinished(dying);
   });
+  if (const Status watched = calls.watch(arguments.filter, run.simulation()); !watched) {
+    guarded->end_capture();
+    return refuse_replay(watched.error());
+  }
   if (until.event || until.time) {
     if (until.event) run.run_to_event(*until.event);
     if (until.time) run.run_to_time(*until.time);
     guarded->end_capture();
     const sim::Simulation& simulation = run.simulation();
     const auto events =
-        arguments.filter.choose_lines(read_recorded(simulation.trace()), simulation.now());
+        calls.choose_lines(arguments.filter, read_recorded(simulation.trace()), simulation.now());
     if (!events) return refuse_replay(events.error());
     const Status kept =
         arguments.out.empty() ? Status() : write_node_files(arguments.out, run.cluster());
@@ -247,7 +253,8 @@ Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
                                                            .replay = file.replay});
   if (arguments.filter.is_given() || replayed.result.verdict != scenarios::RunVerdict::kPass) {
     replayed.trace = read_recorded(trace);
-    replayed.events = arguments.filter.choose_lines(*replayed.trace, failure_time(replayed.result));
+    replayed.events =
+        calls.choose_lines(arguments.filter, *replayed.trace, failure_time(replayed.result));
   }
   guarded.reset();  // a destructor may still crash
   diverted.reset();
@@ -283,6 +290,8 @@ Exit run_replay(const Program& program, ReplayArguments& arguments) {
   const Result<RunPoint> until = parse_run_point("--until", arguments.until);
   if (!until) return refuse_replay(until.error());
   if (const Status parsed = arguments.filter.parse(); !parsed) return refuse_replay(parsed.error());
+  if (const Status fits = StracedCalls::check(arguments.filter, file->scenario); !fits)
+    return refuse_replay(fits.error());
   if (const Status plant = switch_plant_on(file->plant); !plant)
     return refuse_replay(plant.error());
   scenarios::Recording recording = complete_recording(program.systems, *file, arguments.out);

@@ -92,6 +92,11 @@ void LineFilter::add_options(CLI::App& command) {
   command.add_option("--node", nodes_, "print the records and logs of these nodes: n1,c2,world")
       ->delimiter(',')
       ->allow_extra_args(false);
+  command
+      .add_option("--strace", straced_,
+                  "with --server or --bin: print the system calls of these nodes: n1,c2")
+      ->delimiter(',')
+      ->allow_extra_args(false);
   command.add_option("--from", from_text_,
                      "print records and logs from this event (81234) or time (1.5s)");
   command.add_option("--to", to_text_, "print records and logs up to this event or time");
@@ -114,8 +119,12 @@ Status LineFilter::parse() {
   return {};
 }
 
-Result<std::vector<std::string>> LineFilter::choose_lines(const reports::Trace& trace,
-                                                          TrueTime end) const {
+bool LineFilter::includes(const RunPoint& point) const {
+  return !is_earlier(point, from_) && !is_earlier(to_, point);
+}
+
+Result<std::vector<std::string>> LineFilter::choose_lines(const reports::Trace& trace, TrueTime end,
+                                                          std::vector<ChosenLine> calls) const {
   if (!is_given()) return render_last_lines(trace, end);
   std::set<std::uint32_t> nodes;
   for (const std::string& name : nodes_) {
@@ -125,13 +134,20 @@ Result<std::vector<std::string>> LineFilter::choose_lines(const reports::Trace& 
   }
   std::vector<std::string> lines;
   for (const std::string& note : trace.notes) lines.push_back("... " + note);
+  auto call = calls.begin();
+  const auto add_calls_up_to = [&](std::uint64_t event) {
+    for (; call != calls.end() && call->event <= event; ++call)
+      lines.push_back(std::move(call->text));
+  };
+  const bool has_all_nodes = nodes.empty() && straced_.empty();
   for (const reports::TraceLine& line : reports::list_trace_lines(trace)) {
-    const RunPoint point{line.event, TrueTime{line.time_ns}};
-    if (is_earlier(point, from_) || is_earlier(to_, point)) continue;
-    if (!nodes.empty() && !nodes.contains(line.node)) continue;
+    if (!includes({line.event, TrueTime{line.time_ns}})) continue;
+    if (!has_all_nodes && !nodes.contains(line.node)) continue;
+    add_calls_up_to(line.event);
     std::string text = reports::render_trace_line(trace, line);
-    if (matches_(text)) lines.push_back(std::move(text));
+    if (matches(text)) lines.push_back(std::move(text));
   }
+  add_calls_up_to(UINT64_MAX);
   return lines;
 }
 

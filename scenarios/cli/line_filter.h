@@ -22,6 +22,11 @@ struct RunPoint {
 // "81234" is an event, "12.05s" or "350ms" a time. `option` is for the error.
 Result<RunPoint> parse_run_point(const std::string& option, const std::string& text);
 
+struct ChosenLine {
+  std::uint64_t event = 0;
+  std::string text;
+};
+
 // Which lines of a trace `replay` prints.
 class LineFilter {
  public:
@@ -29,15 +34,22 @@ class LineFilter {
   // Call this after the command line was read, and before choose_lines().
   Status parse();
   bool is_given() const {
-    return !(nodes_.empty() && from_text_.empty() && to_text_.empty() && grep_.empty());
+    return !(nodes_.empty() && from_text_.empty() && to_text_.empty() && grep_.empty() &&
+             straced_.empty());
   }
+  const std::vector<std::string>& straced_nodes() const { return straced_; }
+  bool includes(const RunPoint& point) const;
+  bool matches(const std::string& line) const { return matches_(line); }
 
-  // All lines that the options choose. Without any option, the last ones up to `end`.
+  // All lines that the options choose. Without any option, the last ones up to `end`. The
+  // `calls` of --strace come in place of the trace's lines, or between those of --node.
   // Errors: kInvalid if the run has no such node.
-  Result<std::vector<std::string>> choose_lines(const reports::Trace& trace, TrueTime end) const;
+  Result<std::vector<std::string>> choose_lines(const reports::Trace& trace, TrueTime end,
+                                                std::vector<ChosenLine> calls = {}) const;
 
  private:
   std::vector<std::string> nodes_;
+  std::vector<std::string> straced_;
   std::string from_text_;
   std::string to_text_;
   std::string grep_;

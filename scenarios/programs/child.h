@@ -28,6 +28,7 @@ struct Step {
   std::optional<Stopped> stopped;
 
   const std::vector<std::string>& inputs() const { return stopped ? stopped->inputs : done.inputs; }
+  const std::string& calls() const { return stopped ? stopped->calls : done.calls; }
 };
 
 // A process that speaks lockstep: the program itself, or its supervisor. It ends with this object,

@@ -8,6 +8,7 @@
 #include "scenarios/programs/disk_service.h"
 #include "scenarios/programs/program_cluster.h"
 #include "scenarios/programs/setup.h"
+#include "sim/trace_details.h"
 
 namespace plumbline::programs {
 namespace {
@@ -51,6 +52,8 @@ void ProgramNode::step(std::string_view message) {
   if (has_stopped_) return;
   Step step = child_.step(step_line(message, step_members(!message.empty())));
   cluster_.note_step(world_.self, step);
+  if (is_straced())
+    cluster_.simulation().trace().details()->take_system_calls(world_.self, step.calls());
   if (!step.log.empty()) log_text(world_, step.log);
   append_log(log_, step.log);
   cluster_.refused_write().take_step(cluster_.simulation().name(world_.self), step.log,
@@ -72,10 +75,15 @@ Json ProgramNode::step_members(bool has_message) {
   if (!seeded_future_)
     members.update({{"lockstep", kLockstepVersion}, {"start", world_.incarnation.value}});
   if (!seeded_future_ && is_timed(*cluster_.scenario().program)) members["timed"] = true;
+  if (!seeded_future_ && is_straced()) members["strace"] = true;
   const std::uint64_t future = cluster_.futures_begun();
   if (std::exchange(seeded_future_, future) != future)
     members["seed"] = world_.random.below(Key("program.seed").with(future), std::uint64_t{1} << 53);
   return members;
+}
+
+bool ProgramNode::is_straced() const {
+  return sim::is_straced(cluster_.simulation().trace().details(), world_.self);
 }
 
 bool ProgramNode::is_flooding(std::size_t messages) {

@@ -29,6 +29,7 @@ class ProgramNode final : public Node {
   void receive(NodeId from, BytesView line);
   void step(std::string_view message);
   Json step_members(bool has_message);
+  bool is_straced() const;
   bool is_flooding(std::size_t messages);
   void take_state(Done done);
   void route(Message message);

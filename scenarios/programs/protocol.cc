@@ -69,7 +69,8 @@ std::optional<Done> done_of(const Json& json) {
             .term = integer_of(member(json, "term")),
             .unfinished = text_in(json, "unfinished"),
             .is_of_supervisor = json.contains("supervised"),
-            .inputs = inputs_in(json)};
+            .inputs = inputs_in(json),
+            .calls = text_in(json, "strace")};
   if (!done.wake_ns && !member(json, "wake_ns").is_null()) return std::nullopt;
   if (!done.term && !member(json, "term").is_null()) return std::nullopt;
   for (const Json& probe : member(json, "probes")) {
@@ -103,7 +104,8 @@ Result<Line> parse_line(std::string_view text) {
       member(*json, "body").is_object())
     return Line(message_of(std::move(*json)));
   if (json->contains("stopped"))
-    return Line(Stopped{text_in(*json, "stopped"), text_in(*json, "text"), inputs_in(*json)});
+    return Line(Stopped{text_in(*json, "stopped"), text_in(*json, "text"), inputs_in(*json),
+                        text_in(*json, "strace")});
   if (member(*json, "done") != true)
     return refuse("an incomplete message", "give it the strings src and dest, and the object body");
   if (std::optional<Done> done = done_of(*json)) return Line(std::move(*done));

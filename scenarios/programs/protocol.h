@@ -34,6 +34,7 @@ struct Done {
   std::string unfinished = {};  // output that lacks its newline
   bool is_of_supervisor = false;
   std::vector<std::string> inputs = {};  // the paths that the program has used for the first time
+  std::string calls = {};                // for `replay --strace`
 };
 
 using Line = std::variant<Message, Done, Stopped>;

@@ -12,6 +12,7 @@
 #include "sim/hosts/socket_part.h"
 #include "sim/hosts/supervisor_process.h"
 #include "sim/supervisor/socket_notes.h"
+#include "sim/trace_details.h"
 
 namespace plumbline::hosts {
 namespace {
@@ -97,8 +98,9 @@ class SteppedHost : public Host {
 
   std::vector<Note> exchange(std::vector<Note> notes) {
     if (run_->has_stopped) return {};
-    const process_note::BeginStep step{world_.self.value, world_.clock.now().ns,
-                                       world_.clock.wall().ns};
+    const process_note::BeginStep step{
+        world_.self.value, world_.clock.now().ns, world_.clock.wall().ns,
+        sim::is_straced(run_->simulation.trace().details(), world_.self)};
     notes.insert(notes.begin(), ToSupervisor::encode(step));
     notes = run_->supervisor.exchange(notes);
     run_->has_stopped = ToSimulator::holds<Stopped>(notes.back());
@@ -123,6 +125,9 @@ class SteppedHost : public Host {
   void on(const process_note::Root& root) { run_->roots[world_.self] = root.path; }
   void on(const process_note::MachineFile& file) {
     run_->machine_files.insert(run_->options.view.real_path(file.path));
+  }
+  void on(const process_note::SystemCalls& calls) {
+    run_->simulation.trace().details()->take_system_calls(world_.self, calls.lines);
   }
   void on(const Stopped& stopped) {
     if (run_->options.on_stop) run_->options.on_stop(world_.self, stopped.kind, stopped.text);

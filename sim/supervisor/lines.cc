@@ -44,6 +44,10 @@ std::string inputs_member(const std::vector<std::string>& paths) {
   return list.empty() ? "" : R"(,"inputs":[)" + list + "]";
 }
 
+std::string calls_member(std::string_view calls) {
+  return calls.empty() ? "" : R"(,"strace":)" + quote_json(calls);
+}
+
 }  // namespace
 
 Stopped cannot_trace(const std::string& reason) {
@@ -81,6 +85,8 @@ Step parse_step(std::string_view line) {
       step.start = parse_number<std::uint64_t>(value).value();
     } else if (name == R"("timed")") {
       step.is_timed = value == "true";
+    } else if (name == R"("strace")") {
+      step.is_straced = value == "true";
     } else if (name != R"("lockstep")") {
       members += fmt::format("{}{}:{}", members.empty() ? "" : ",", name, value);
     }
@@ -92,19 +98,20 @@ Step parse_step(std::string_view line) {
 }
 
 std::string done_line(std::optional<std::int64_t> wake_ns, std::string_view unfinished,
-                      const std::vector<std::string>& inputs) {
+                      const std::vector<std::string>& inputs, std::string_view calls) {
   // The mark tells this line from one that the program has written itself.
   std::string line = R"({"done":true,"supervised":true)";
   if (wake_ns) line += fmt::format(R"(,"wake_ns":{})", *wake_ns);
   if (!unfinished.empty()) {
     line += R"(,"unfinished":)" + quote_json(unfinished.substr(0, kUnfinishedBytesMax));
   }
-  return line + inputs_member(inputs) + "}\n";
+  return line + inputs_member(inputs) + calls_member(calls) + "}\n";
 }
 
-std::string stopped_line(const Stopped& stopped, const std::vector<std::string>& inputs) {
+std::string stopped_line(const Stopped& stopped, const std::vector<std::string>& inputs,
+                         std::string_view calls) {
   return fmt::format(R"({{"stopped":"{}","text":{}{}}})", stopped.kind, quote_json(stopped.text),
-                     inputs_member(inputs)) +
+                     inputs_member(inputs) + calls_member(calls)) +
          "\n";
 }
 

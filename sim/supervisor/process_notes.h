@@ -25,6 +25,7 @@ struct BeginStep {
   std::int64_t node;
   std::int64_t monotonic_ns;
   std::int64_t wall_ns;
+  bool is_straced = false;  // the same in all steps of a host
 };
 struct Boot {
   std::uint64_t seed;
@@ -81,6 +82,10 @@ struct Ended {
 struct MachineFile {
   std::string path;
 };
+// The lines of traced/strace.h.
+struct SystemCalls {
+  std::string lines;
+};
 struct Done {
   std::uint64_t hash_of_calls = 0;
   std::optional<std::int64_t> next_deadline_ns = {};
@@ -89,6 +94,6 @@ struct Done {
 };
 
 using ToSimulator = Vocabulary<Note::Topic::kProcesses, Root, Output, Log, InputRead, Ended,
-                               MachineFile, Done, Stopped>;
+                               MachineFile, SystemCalls, Done, Stopped>;
 
 }  // namespace plumbline::programs::supervisor::process_note

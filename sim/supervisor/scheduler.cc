@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 
 namespace plumbline::programs::supervisor {
@@ -76,6 +77,16 @@ void Scheduler::remove(ThreadId id) {
   interrupt(id);
   threads_.erase(id);
   yield();
+}
+
+bool Scheduler::is_waiting(ThreadId id) const {
+  return std::ranges::any_of(
+      waiters_, [&](const Waiter& waiter) { return waiter.id == id && !waiter.is_nap; });
+}
+
+void Scheduler::check_invariants() const {
+  const auto is_suspended = [](const auto& thread) { return !thread.second.is_ready; };
+  PLUMB_ASSERT(std::ranges::count_if(threads_, is_suspended) == std::ssize(waiters_));
 }
 
 std::optional<ThreadId> Scheduler::next() {
@@ -213,7 +224,8 @@ Nanos Scheduler::read_clock() {
 }
 
 void Scheduler::suspend(const Waiter& waiter) {
-  threads_.at(waiter.id).is_ready = false;
+  const bool was_ready = std::exchange(threads_.at(waiter.id).is_ready, false);
+  PLUMB_ASSERT(was_ready, "a thread waits twice");
   waiters_.push_back(waiter);
   yield();
 }

@@ -38,6 +38,8 @@ struct Event {
 enum class WokenBy { kEvent, kDeadline, kSignal };
 
 // Decides which thread runs, what time it is, and each random number. A value without I/O.
+//
+// Invariant: a thread is either ready, or has exactly one entry in the list of waiters.
 class Scheduler {
  public:
   static constexpr Nanos kClockReadCost = 200;  // unless work takes time
@@ -80,6 +82,11 @@ class Scheduler {
 
   void add(ThreadId id) { threads_[id] = {}; }
   void remove(ThreadId id);
+  bool has_thread(ThreadId id) const { return threads_.contains(id); }
+  std::size_t thread_count() const { return threads_.size(); }
+  // False during a nap or a hold, which the thread has not asked for.
+  bool is_waiting(ThreadId id) const;
+  void check_invariants() const;
   // The thread that runs now. It stays the same until it waits or yields. None if all wait, or
   // if the step has taken its time.
   std::optional<ThreadId> next();

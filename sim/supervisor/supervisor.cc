@@ -24,16 +24,19 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
 #ifdef PLUMBLINE_TRACING
     Children children(hang_after);
     Program program(command, *step, children);
+    const auto take_calls = [&](bool has_stopped) {
+      return program.strace ? program.strace->take_lines(has_stopped) : "";
+    };
     for (; step; step = read_step(buffer)) {
       try {
         program.run(*step);
       } catch (const Stopped& stopped) {
-        write_all(STDOUT_FILENO, stopped_line(stopped, program.new_inputs));
+        write_all(STDOUT_FILENO, stopped_line(stopped, program.new_inputs, take_calls(true)));
         return 1;
       }
       write_all(STDOUT_FILENO,
                 done_line(program.next_deadline(), program.streams.standard.at(0).unfinished(),
-                          std::exchange(program.new_inputs, {})));
+                          std::exchange(program.new_inputs, {}), take_calls(false)));
     }
     return 0;
 #else

@@ -10,6 +10,7 @@ struct Stopped {
   std::string kind;  // exit, killed, hang, protocol, refused, cannot-start or cannot-trace
   std::string text;
   std::vector<std::string> inputs = {};  // as in Done
+  std::string calls = {};
 };
 
 }  // namespace plumbline::programs

@@ -283,7 +283,7 @@ constexpr CallRow kRows[] = {
     {199, "fremovexattr", {kFd, kText}, kNoChange, kLatePass},
     {200, "tkill", {kInt, kSignal}, to(kSignals)},
     {201, "time", {kHex}, to(kClocks)},
-    {202, "futex", {kHex, kHex, kInt, kHex, kHex, kHex}, to(kFutexes)},
+    {202, "futex", {kHex, kFutexOperation, kInt, kHex, kHex, kHex}, to(kFutexes)},
     {203, "sched_setaffinity", {kInt, kLong, kHex}, to(kMachine)},
     {204, "sched_getaffinity", {kInt, kLong, kHex}, to(kMachine)},
     {205, "set_thread_area", {kHex}, kRefuse},
@@ -496,6 +496,12 @@ static_assert(std::ranges::adjacent_find(kRows, std::ranges::greater_equal(), &C
 
 }  // namespace table
 }  // namespace
+
+bool Treatment::lets_pass(const Call& call) const {
+  if (passes_if == nullptr) return ending == kNeverStops;
+  const Word bits = call.args[passes_if->index] & passes_if->mask;
+  return (std::ranges::count(passes_if->values, bits) > 0) != passes_if->is_negated;
+}
 
 int CallRow::path_index() const {
   const auto* const path = std::ranges::find_if(arguments, [](Argument argument) {

@@ -34,6 +34,7 @@ enum class Argument : std::uint8_t {
   kExecuted,
   kOpenFlags,
   kCommand,  // of fcntl
+  kFutexOperation,
   kSignal,
   kTime,   // a timespec
   kWords,  // of a command
@@ -98,6 +99,8 @@ struct Treatment {
   constexpr std::span<const Handler> handlers() const {
     return {handler_array.data(), handler_count};
   }
+  // Whether the filter spares the call its stop.
+  bool lets_pass(const Call& call) const;
   constexpr Treatment otherwise(Treatment last) const {
     last.handler_array = handler_array;
     last.handler_count = handler_count;

@@ -77,7 +77,7 @@ std::string name_with_option(const Call& call, const Condition* condition) {
 void dispatch_call(Program& program, Thread& thread, const Call& call) {
   const bool is_on_host = program.host != nullptr;
   const Treatment& treatment = row_of(call.number).treatment(is_on_host);
-  PLUMB_ASSERT(treatment.ending != Treatment::kNeverStops, name_of_call(call.number));
+  PLUMB_ASSERT(!treatment.lets_pass(call), name_of_call(call.number));
   for (const Handler handler : treatment.handlers()) {
     if (offer_call(handler, program, thread, call)) return;
   }

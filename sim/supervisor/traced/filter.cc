@@ -4,11 +4,12 @@
 
 namespace plumbline::programs::supervisor {
 
-bool install_filter(bool is_on_host) {
+bool install_filter(Passing passing) {
   scmp_filter_ctx filter = ::seccomp_init(SCMP_ACT_TRACE(0));
   int error = 0;
   for (const CallRow& row : call_rows()) {
-    const Treatment& treatment = row.treatment(is_on_host);
+    if (passing == Passing::kNothing) break;
+    const Treatment& treatment = row.treatment(passing == Passing::kOfHost);
     const auto number = static_cast<int>(row.number);
     if (treatment.ending == Treatment::kNeverStops)
       error |= ::seccomp_rule_add(filter, SCMP_ACT_ALLOW, number, 0);

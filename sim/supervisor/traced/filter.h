@@ -4,8 +4,11 @@
 
 namespace plumbline::programs::supervisor {
 
-// Makes each system call of this process and its descendants stop for the tracer, except for those
-// that the table lets pass. Returns false if the kernel forbids that.
-bool install_filter(bool is_on_host);
+// Which calls go to the kernel without a stop.
+enum class Passing { kOfNode, kOfHost, kNothing };
+
+// Makes each other system call of this process and its descendants stop for the tracer. Returns
+// false if the kernel forbids that.
+bool install_filter(Passing passing);
 
 }  // namespace plumbline::programs::supervisor

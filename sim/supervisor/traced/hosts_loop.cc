@@ -27,6 +27,7 @@ struct Incarnation {
   Incarnation(const Open& open, const BeginStep& step, std::uint64_t seed, Children& children)
       : program(seed, children), host{step.node, open.servers, open.host_folders, program, seed} {
     program.host = &host;
+    if (step.is_straced) program.strace.emplace(program.scheduler, /*is_on_host=*/true);
     program.set_clocks(step.monotonic_ns, step.wall_ns);
     host.models.push_back(make_process_model(host));
     host.models.push_back(make_socket_model(host));
@@ -79,6 +80,11 @@ class AllHosts {
     for (std::string& path : std::exchange(host.program.new_inputs, {})) {
       host.notes.insert(host.notes.end() - 1,
                         ToSimulator::encode(process_note::MachineFile{std::move(path)}));
+    }
+    if (host.program.strace) {
+      const bool has_stopped = ToSimulator::holds<Stopped>(host.notes.back());
+      const process_note::SystemCalls calls{host.program.strace->take_lines(has_stopped)};
+      host.notes.insert(host.notes.begin(), ToSimulator::encode(calls));
     }
     children_.end_step();
     return std::exchange(host.notes, {});

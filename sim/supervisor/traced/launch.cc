@@ -16,7 +16,6 @@
 
 #include "real/descriptors/close_from.h"
 #include "sim/supervisor/lines.h"
-#include "sim/supervisor/traced/filter.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -40,12 +39,12 @@ std::vector<char*> pointers_to(const std::vector<std::string>& words) {
 
 // Resets what the program would otherwise inherit from the shell that started the simulator.
 [[noreturn]] void become_program(const Invocation& invocation, const std::array<int, 3>& streams,
-                                 bool is_on_host) {
+                                 Passing passing) {
   ::personality(ADDR_NO_RANDOMIZE);  // probe_machine() reports if this fails
   for (int i = 0; i < 3; ++i) ::dup2(streams[i], i);
   if (invocation.logs_stdout) ::dup2(STDERR_FILENO, STDOUT_FILENO);
   real::close_from(3);
-  if (is_on_host && ::chdir(invocation.folder.c_str()) != 0) ::_exit(errno);
+  if (!invocation.folder.empty() && ::chdir(invocation.folder.c_str()) != 0) ::_exit(errno);
   ::setsid();  // no signals from the terminal
   for (int signal = 1; signal < NSIG; ++signal) std::signal(signal, SIG_DFL);
   set_soft_limit(RLIMIT_STACK, 8 << 20);  // decides the addresses of all mappings
@@ -56,8 +55,7 @@ std::vector<char*> pointers_to(const std::vector<std::string>& words) {
   const std::vector<char*> words = pointers_to(invocation.words);
   environ = variables.data();  // for its PATH
   // An allocator may read the clock, so nothing allocates after rdtsc is turned off.
-  if (!install_filter(is_on_host) || ::prctl(PR_SET_TSC, PR_TSC_SIGSEGV) != 0)
-    ::_exit(kFilterFailed);
+  if (!install_filter(passing) || ::prctl(PR_SET_TSC, PR_TSC_SIGSEGV) != 0) ::_exit(kFilterFailed);
   ::execvpe(words[0], words.data(), variables.data());
   ::_exit(errno);
 }
@@ -73,7 +71,7 @@ Stopped cannot_start(const std::string& program, int error) {
 }  // namespace
 
 Tracee launch(const Invocation& invocation, const std::array<int, 3>& streams, Children& children,
-              bool is_on_host) {
+              Passing passing) {
   int gate[2] = {};
   const pid_t child = ::pipe(gate) == 0 ? ::fork() : -1;
   if (child < 0) throw cannot_start(invocation.words.at(0), errno);
@@ -81,7 +79,7 @@ Tracee launch(const Invocation& invocation, const std::array<int, 3>& streams, C
     // If the supervisor dies before it traces the child, the pipe ends without a byte.
     ::close(gate[1]);
     if (char byte = 0; ::read(gate[0], &byte, 1) != 1) ::_exit(1);
-    become_program(invocation, streams, is_on_host);
+    become_program(invocation, streams, passing);
   }
   children.add(child);
   constexpr long kOptions = PTRACE_O_EXITKILL | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACEEXEC |

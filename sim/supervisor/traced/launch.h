@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sim/supervisor/traced/children.h"
+#include "sim/supervisor/traced/filter.h"
 #include "sim/supervisor/traced/tracee.h"
 
 namespace plumbline::programs::supervisor {
@@ -12,12 +13,12 @@ namespace plumbline::programs::supervisor {
 struct Invocation {
   std::vector<std::string> words;
   std::vector<std::string> environment;
-  std::string folder = {};  // only on a host
+  std::string folder = {};  // or empty for that of the supervisor
   bool logs_stdout = false;
 };
 
 // Starts a process with these three standard streams, and returns it stopped at its exec.
 Tracee launch(const Invocation& invocation, const std::array<int, 3>& streams, Children& children,
-              bool is_on_host);
+              Passing passing);
 
 }  // namespace plumbline::programs::supervisor

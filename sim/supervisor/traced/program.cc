@@ -13,6 +13,7 @@
 #include <cstring>
 #include <utility>
 
+#include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "sim/supervisor/environment.h"
 #include "sim/supervisor/traced/calls.h"
@@ -45,6 +46,7 @@ void fail_call(Thread& thread, int error) {
 Program::Program(const std::vector<std::string>& command, const Step& init, Children& all_children)
     : children(all_children), salt_(combine(hash_name(init.dest), init.start)) {
   scheduler.set_seed(combine(salt_, init.seed.value_or(0)));
+  if (init.is_straced) strace.emplace(scheduler, /*is_on_host=*/false);
   start_command(0, {command, program_environment()}, scheduler.draw());
   scheduler.advance_to(init.now_ns);
   if (init.is_timed) scheduler.let_work_take_time();
@@ -54,6 +56,24 @@ Program::Program(std::uint64_t seed, Children& all_children) : children(all_chil
   scheduler.set_seed(seed);
   scheduler.let_work_take_time();
   scheduler.end_start();
+}
+
+void Program::check_invariants() const {
+  scheduler.check_invariants();
+  PLUMB_ASSERT(scheduler.thread_count() == threads.size());
+  const Thread* first = nullptr;  // the threads of a process are mostly adjacent
+  for (const auto& [id, thread] : threads) {
+    PLUMB_ASSERT(thread.id == id && scheduler.has_thread(id), std::to_string(id));
+    if (first == nullptr || first->id != thread.process) {
+      PLUMB_ASSERT(threads.contains(thread.process), std::to_string(id));
+      first = &threads.at(thread.process);
+      PLUMB_ASSERT(first->process == first->id && real_pids.at(first->id) == first->tid());
+      PLUMB_ASSERT(commands_.contains(first->command), std::to_string(first->command));
+    }
+    PLUMB_ASSERT(first->id <= id && first->command == thread.command, std::to_string(id));
+  }
+  for (const auto& [command, ids] : commands_)
+    PLUMB_ASSERT(streams.standard.contains(command), std::to_string(command));
 }
 
 ThreadId Program::unused_id(ThreadId lowest) const {
@@ -67,8 +87,10 @@ void Program::add_process(ThreadId id, pid_t real) {
 }
 
 void Program::start_command(CommandId command, const Invocation& invocation, std::uint64_t draw) {
+  PLUMB_ASSERT(!commands_.contains(command), std::to_string(command));
+  const Passing passing = strace ? Passing::kNothing : host ? Passing::kOfHost : Passing::kOfNode;
   const Tracee first =
-      launch(invocation, streams.standard[command].ends_of_program(), children, host != nullptr);
+      launch(invocation, streams.standard[command].ends_of_program(), children, passing);
   const ThreadId id = unused_id(kIdMin + static_cast<int>(draw % kIdMin));
   commands_[command] = {id, id};
   add_process(id, first.tid());
@@ -76,6 +98,7 @@ void Program::start_command(CommandId command, const Invocation& invocation, std
   Thread& thread = threads.emplace(id, Thread{first, id, id}).first->second;
   thread.command = command;
   thread.started = scheduler.now();
+  if (strace) strace->note_start(id, invocation.words);
   on_exec(thread);
 }
 
@@ -133,7 +156,7 @@ void Program::run_threads() {
       for (const auto& model : host->models) model->settle();
       id = next_thread();
     }
-    if (!id) return;
+    if (!id) return check_invariants();
     run_thread(threads.at(*id));
   }
 }
@@ -170,7 +193,8 @@ void Program::run_thread(Thread& thread) {
     if (thread.on_wake) std::exchange(thread.on_wake, {})(scheduler.woken_by(thread.id));
     if (thread.waits_for_disk) return;
     clock_page.publish(scheduler, wall_offset);
-    const int status = thread.run(std::exchange(thread.signal, 0));
+    const int signal = std::exchange(thread.signal, 0);
+    const int status = strace ? strace->run(thread.id, thread, signal) : thread.run(signal);
     clock_page.count_reads(scheduler);
     if (!WIFSTOPPED(status)) {
       const bool is_first = thread.id == thread.process;
@@ -276,6 +300,7 @@ void Program::on_signal(Thread& thread, int signal) {
 }
 
 void Program::remove_thread(ThreadId id) {
+  if (strace) strace->note_end_of_thread(id);
   for (const auto& [other_id, other] : threads) {
     if (other.creator == id && other.death_signal != 0)
       death_signals_[other.process] = other.death_signal;
@@ -310,6 +335,12 @@ void Program::end_command(CommandId command, int status) const {
 }
 
 void Program::end_process(ThreadId process, int status) {
+  if (strace) {
+    for (const auto& [id, thread] : threads) {
+      if (thread.process == process) strace->note_end_of_thread(id);
+    }
+    strace->note_end_of_process(process, status);
+  }
   if (const Thread& first = threads.at(process); is_first_process(first))
     end_command(first.command, status);
   const ThreadId parent = threads.at(process).parent;

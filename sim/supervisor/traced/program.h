@@ -14,6 +14,7 @@
 #include "sim/supervisor/traced/children.h"
 #include "sim/supervisor/traced/clock_page.h"
 #include "sim/supervisor/traced/launch.h"
+#include "sim/supervisor/traced/strace.h"
 #include "sim/supervisor/traced/streams.h"
 #include "sim/supervisor/traced/tracee.h"
 #include "sim/supervisor/traced/watches.h"
@@ -99,7 +100,16 @@ struct Socket {
   Nanos send_timeout = 0;
 };
 
-// All processes and threads of one node. The functions of calls.h work on its public members.
+// All processes and threads of one node. The functions of calls.h work on its public members, but
+// only its own functions add or remove a thread, a process or a command.
+//
+// Invariants, which hold whenever no thread runs, and which run_threads() asserts at its end:
+// - `threads` and the scheduler have the same threads, each under its id.
+// - The first thread of a process stays in `threads` until the process ends, even after its own
+//   exit. Its id is that of the process, and lower than those of the other threads.
+// - real_pids[process] is the kernel's id of that first thread. The entry outlives the process.
+// - All threads of a process have the same command, and that command is in `commands_`.
+// - Each command in `commands_` has its standard streams. One that could not start has only those.
 class Program {
  public:
   // A Maelstrom node, which ends with its first process.
@@ -139,6 +149,7 @@ class Program {
 
   Host* host = nullptr;  // null for a Maelstrom node
   Scheduler scheduler;
+  std::optional<Strace> strace;  // set before the first command, or never
   Streams streams;
   Children& children;
   Watches watches;
@@ -160,6 +171,7 @@ class Program {
     ThreadId last;
   };
 
+  void check_invariants() const;
   ThreadId unused_id(ThreadId lowest) const;
   void add_process(ThreadId id, pid_t real);
   std::optional<ThreadId> next_thread();

@@ -52,6 +52,7 @@ int Tracee::resume(int request, int signal) {
   ::ptrace(static_cast<decltype(PTRACE_CONT)>(request), tid_, 0, long{signal});
   const int status = children_.wait(tid_);
   if (WIFSTOPPED(status)) ::ptrace(PTRACE_GETREGS, tid_, 0, &registers_);
+  is_stopped_by_filter_ = status >> 16 == PTRACE_EVENT_SECCOMP;
   return status;
 }
 
@@ -62,6 +63,15 @@ void Tracee::resume_within_call(int request) {
 int Tracee::run(int signal) { return resume(PTRACE_CONT, signal); }
 
 void Tracee::finish() { resume_within_call(PTRACE_SYSCALL); }
+
+int Tracee::run_to_result() { return resume(PTRACE_SYSCALL, 0); }
+
+bool Tracee::is_before_call() const { return is_stopped_by_filter_ && call().number != -1; }
+
+bool Tracee::will_repeat_call() const {
+  const auto result = static_cast<long>(registers_.rax);
+  return call().number != -1 && result <= kRestartIfAsked && result >= kRestartLater;
+}
 
 user_regs_struct& Tracee::change_registers() {
   has_changed_registers_ = true;

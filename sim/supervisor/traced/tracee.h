@@ -51,6 +51,10 @@ class Tracee {
   pid_t tid() const { return tid_; }
   // Runs to the next stop, and returns the status of waitpid.
   int run(int signal = 0);
+  // Whether the thread has stopped at a system call that is neither made nor answered.
+  bool is_before_call() const;
+  // Whether its call has returned only to be made again, unless a signal handler runs first.
+  bool will_repeat_call() const;
   const user_regs_struct& registers() const { return registers_; }
   user_regs_struct& change_registers();
 
@@ -69,6 +73,8 @@ class Tracee {
   long attempt_next(const Call& call);
   // Runs to the end of the call.
   void finish();
+  // The same, but the thread may also stop at an event, or end. Returns the status of waitpid.
+  int run_to_result();
 
   // Runs `work`, which may use inject(), before the first instruction of a new executable.
   // REQUIRES: the thread has stopped at an exec.
@@ -110,6 +116,7 @@ class Tracee {
   int core_ = -1;
   user_regs_struct registers_{};
   bool has_changed_registers_ = false;
+  bool is_stopped_by_filter_ = false;
 };
 
 }  // namespace plumbline::programs::supervisor

@@ -27,11 +27,17 @@ class Conformance(Hosted):
         expected = self.natively(name)
         self.assertTrue(expected)
         for seed in range(SEEDS):
-            words = "--seed", seed, f"1:exec {shlex.quote(str(given.cases))} {name}"
+            words = "--summary", 1, "--seed", seed, f"1:exec {shlex.quote(str(given.cases))} {name}"
+            run = self.on_hosts(*words)
             if refusal:
-                self.assertRegex(self.on_hosts(*words).stderr, f"called .*{refusal}.*not simulated")
+                self.assertRegex(run.stderr, f"called .*{refusal}.*not simulated")
             else:
-                self.assertEqual(self.output(*words), expected, f"seed {seed}")
+                lines = re.split(r"^ns \d+ events ", run.stdout, flags=re.M)[0].splitlines()
+                self.assertEqual((lines, run.returncode, run.stderr), (expected, 0, ""),
+                                 f"seed {seed}")
+        straced = self.on_hosts("--strace", 1, *words)
+        self.assertEqual(straced.stdout, run.stdout, "--strace has changed the run")
+        self.assertIn(" execve(", straced.stderr)
 
     def test_each_case_is_equal_or_refused(self):
         for name, refusal in (line.split(":") for line in self.natively("--hosts")):

@@ -30,6 +30,11 @@ class Conformance(Supervised):
             else:
                 self.assertEqual((node.lines, node.last.get("text"), node.log()),
                                  (expected, EXITED, ""), f"seed {seed}")
+        straced = self.start([given.cases, name], {"seed": seed, "timed": True, "strace": True},
+                             seconds=10)
+        self.assertEqual((straced.lines, straced.now, straced.log()),
+                         (node.lines, node.now, node.log()), "strace has changed the run")
+        self.assertIn("strace", straced.last)
 
     def test_each_case_is_equal_or_refused(self):
         cases = dict(line.split(":") for line in self.natively())

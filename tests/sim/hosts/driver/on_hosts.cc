@@ -1,6 +1,7 @@
-// on_hosts [--seed N] [--seconds N] [--servers N] [--summary 1] NODE:COMMAND...
+// on_hosts [--seed N] [--seconds N] [--servers N] [--summary 1] [--strace NODE] NODE:COMMAND...
 // Runs shell commands on simulated hosts until the last of them ends, and exits with its status.
 // A server's command starts in $DATA. The summary has the time, the trace's hash and the inputs.
+// The system calls of --strace go to stderr.
 
 #include <fmt/format.h>
 #include <sys/wait.h>
@@ -15,6 +16,7 @@
 #include "sim/hosts/trial_boot.h"
 #include "sim/supervisor/host_protocol.h"
 #include "sim/supervisor/supervisor.h"
+#include "sim/trace_details.h"
 
 namespace plumbline {
 namespace {
@@ -32,7 +34,13 @@ hosts::Launch launch_of(int node, bool is_server, const std::string& command) {
 }
 
 int run(const std::map<std::string, int>& flags, const std::vector<std::string>& commands) {
-  sim::Simulation simulation({.seed = static_cast<std::uint64_t>(flags.at("--seed"))});
+  sim::Simulation simulation({.seed = static_cast<std::uint64_t>(flags.at("--seed")),
+                              .trace = {.keep = sim::TraceMemory::Keep::kAll}});
+  sim::TraceDetails& details = *simulation.trace().details();
+  details.straced = {NodeId(flags.at("--strace"))};
+  details.take_system_calls = [](NodeId, std::string_view lines) {
+    fmt::print(stderr, "{}", lines);
+  };
   const auto stop = [&](NodeId, const std::string& kind, const std::string& text) {
     fmt::print(stderr, "{}: {}\n", kind, text);
     simulation.abort_run(kind);
@@ -75,7 +83,7 @@ int main(int argc, char** argv) {
   if (argc > 1 && argv[1] == plumbline::programs::kSuperviseHostsCommand)
     return plumbline::programs::supervise_hosts();
   std::map<std::string, int> flags = {
-      {"--seed", 1}, {"--seconds", 60}, {"--servers", 3}, {"--summary", 0}};
+      {"--seed", 1}, {"--seconds", 60}, {"--servers", 3}, {"--summary", 0}, {"--strace", 0}};
   int next = 1;
   for (; next + 1 < argc && flags.contains(argv[next]); next += 2)
     flags[argv[next]] = std::stoi(argv[next + 1]);

@@ -12,26 +12,28 @@ namespace {
 using enum FaultKind;
 
 constexpr std::uint64_t kHalfPpm = 500'000;
-constexpr std::uint64_t kOnPpm = 400'000;  // of each kind
 
 Key occasional_key(const char* what) { return Key("swarm.occasional", what); }
+
+// A server gets few seeds, so independent draws would often leave a kind out. Instead each round of
+// five seeds, from seed 1 on, has it in exactly two.
+bool is_on(FaultKind kind, std::uint64_t seed) {
+  constexpr std::uint64_t kRound = 5;
+  KeyedRandom of_round((seed - 1) / kRound);
+  return (seed + of_round.below(occasional_key(name_of(kind)), kRound)) % kRound < 2;
+}
 
 std::vector<FaultKind> draw_kinds(const std::vector<FaultKind>& allowed, KeyedRandom& random) {
   std::vector<FaultKind> kinds;
   for (const FaultKind kind : allowed) {
-    const Key key = occasional_key(name_of(kind));
-    if (!random.chance(key, kOnPpm)) continue;
-    const auto place =
-        static_cast<std::ptrdiff_t>(random.below(key.of("swarm.place"), kinds.size() + 1));
-    kinds.insert(kinds.begin() + place, kind);
+    if (!is_on(kind, random.seed())) continue;
+    const std::uint64_t place = random.below(occasional_key(name_of(kind)), kinds.size() + 1);
+    kinds.insert(kinds.begin() + static_cast<std::ptrdiff_t>(place), kind);
   }
-  const bool ends_full =
-      random.chance(occasional_key("ends_full"), kHalfPpm) && std::erase(kinds, kDiskFull) > 0;
-  if (std::ranges::any_of(kinds, fails_calls)) {
-    if (random.chance(occasional_key("restarts"), kHalfPpm)) kinds.push_back(kKill);
-    kinds.push_back(kPowerLoss);
-  }
-  if (ends_full) kinds.push_back(kDiskFull);
+  if (std::ranges::none_of(kinds, fails_calls)) return kinds;
+  if (random.chance(occasional_key("restarts"), kHalfPpm)) kinds.push_back(kKill);
+  kinds.push_back(kPowerLoss);
+  if (std::ranges::count(kinds, kDiskFull) > 0) kinds.push_back(kDiskFull);
   return kinds;
 }
 
@@ -66,8 +68,8 @@ void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
     id = std::max(id, fault.id);
   }
   for (const FaultKind kind : draw_kinds(server.occasional_faults, random)) {
-    const Key key = occasional_key(name_of(kind));
-    Fault fault{.id = ++id,
+    const Key key = occasional_key("fault").with(++id);
+    Fault fault{.id = id,
                 .kind = kind,
                 .at = end + milliseconds(pacing.interval_ms.low),
                 .duration = draw_length(kind, pacing, random, key.of("swarm.length")),

@@ -9,8 +9,8 @@ namespace plumbline::scenarios {
 // scenario grow for them. A run need not have an effect of them.
 //
 // An error of a disk shows only in what comes after it. So a loss of power follows the errors, in
-// some seeds after a kill. But half of the full disks come last, because any restart would hide a
-// server that never writes again.
+// some seeds after a kill. A disk that was full is then full once more, as the last fault, because
+// any restart would hide a server that never writes again.
 //
 // REQUIRES: the scenario is drawn, and its server has a pacing.
 void add_occasional_faults(Scenario& drawn, KeyedRandom& random);

@@ -94,8 +94,14 @@ class Faults(Simulated):
     def test_a_correct_server_passes_and_repeats(self):
         kinds = ("partition,delay,reset-connections,kill,terminate,pause,power-loss-all,clock-step,"
                  "disk-slow,client-pause")
-        self.tool("sim", self.toy(QUICK), "--nodes=2", "--clients=2", "--time=5", "--seeds=1",
-                  f"--faults={kinds}", "--check-determinism=100", code=PASSED)
+        # The toy itself reads no wall clock, and keeps no connection open.
+        meets = ("start() { python3 -c 'import os, socket, time\n"
+                 "while not time.sleep(0.5):\n"
+                 "    held = socket.socket()\n"
+                 "    held.connect_ex((os.environ[\"HOSTS\"].split()[0], 7000)), time.time()' &\n"
+                 '  exec python3 "$HERE/toy_server.py"; }')
+        self.tool("sim", self.toy(QUICK + meets), "--nodes=2", "--clients=2", "--time=5",
+                  "--seeds=1", f"--faults={kinds}", "--check-determinism=100", code=PASSED)
         [result] = self.results()
         for kind in kinds.split(","):
             self.assertIn(f" {kind} (", result["sentence"])

@@ -35,10 +35,11 @@ std::string missing_evidence(scenarios::FaultKind kind) {
   switch (shape_of(kind).evidence) {
     case kDroppedPacket:
     case kDelayedPacket:
-    case kResetPacket:
       return head +
              ", because no packet met it; check that the nodes form one cluster, or raise "
              "--fault-length";
+    case kResetPacket:
+      return head + ", because no packet met it; let the clients keep their connections open";
     case kClockRead:
       return head + ", because its node read no clock meanwhile; raise --fault-length";
     case kWrittenData:

@@ -18,6 +18,8 @@ class MachineClock {
   // The node starts: Instants are counted from `origin` before this moment.
   void boot(TrueTime now, Duration origin);
 
+  // The local time at which instant() is 0.
+  Duration origin() const { return {boot_local_}; }
   Instant instant(TrueTime now) const { return {local(now) - boot_local_}; }
   WallTime wall(TrueTime now) const;
   // The earliest true time, not before `now`, at which instant() is at least `when`; never() while

@@ -72,6 +72,7 @@ Result<std::unique_ptr<Stream>> Connections::connect(Yield& yield, Machine& mach
       std::make_shared<Connection>(nameless.with(attempts_.next(nameless.hash())).counted());
   connection->number = next_number_++;
   connection->route = route;
+  connection->ends[0].is_socket = route.source != 0;
   connection->ends[0].owner = machine.owner();
   connection->ends[1].owner = server->owner();
   open_.emplace(connection->number, connection);
@@ -115,6 +116,7 @@ void Connections::syn_arrived(const Shared& connection, std::uint32_t server, st
   engine_.tell(machine.id, machine.incarnation, accepted ? kAccepted : kRefused,
                connection->number);
   if (accepted) {
+    connection->ends[1].is_socket = found->second->is_socket;
     found->second->push(std::make_unique<SimStream>(*this, connection, 1));
   } else {
     connection->ends[1].broken = true;
@@ -249,7 +251,8 @@ Status Connections::write(Yield& yield, const Shared& connection, int side, Byte
     const std::size_t room =
         std::min<std::uint64_t>({bytes.size(), window - end.outstanding, kChunkBytesMax});
     const std::size_t count = cut(packet_key(*connection, side, end.sent), room);
-    send_chunk(connection, side, bytes.substr(0, count));
+    if (!send_chunk(connection, side, bytes.substr(0, count))) reset(connection, side);
+    probe(connection, side);
     bytes.remove_prefix(count);
   }
   if (end.broken) return Errc::kReset;
@@ -262,7 +265,7 @@ std::size_t Connections::cut(const Key& key, std::size_t available) {
   return engine_.random.between(key.of("stream.cut_at"), 1, available - 1);
 }
 
-void Connections::send_chunk(const Shared& connection, int side, BytesView bytes) {
+bool Connections::send_chunk(const Shared& connection, int side, BytesView bytes) {
   ConnectionEnd& end = connection->ends[side];
   const ConnectionEnd& peer = connection->ends[other(side)];
   const Key key = packet_key(*connection, side, end.sent);
@@ -284,7 +287,7 @@ void Connections::send_chunk(const Shared& connection, int side, BytesView bytes
       [this, connection, side, ticket, blob = Blob(bytes), sent_after = engine_.trace.total()] {
         chunk_arrived(*connection, other(side), blob.view(), sent_after, ticket);
       });
-  if (breaks) reset(connection, side);
+  return !breaks;
 }
 
 void Connections::chunk_arrived(Connection& connection, int side, BytesView bytes,
@@ -305,6 +308,11 @@ void Connections::finish_writing(const Shared& connection, int side) {
   ConnectionEnd& end = connection->ends[side];
   if (end.finished || end.broken || !alive(end.owner)) return;
   end.finished = true;
+  send_finish(connection, side);
+  probe(connection, side);
+}
+
+void Connections::send_finish(const Shared& connection, int side) {
   send_control(connection, side, {}, [this, connection, side] {
     ConnectionEnd& peer = connection->ends[other(side)];
     if (peer.broken) return;
@@ -320,8 +328,73 @@ void Connections::reset(const Shared& connection, int side) {
   ConnectionEnd& end = connection->ends[side];
   if (end.broken || !alive(end.owner)) return;
   break_end(*connection, side);
+  send_reset(connection, side);
+}
+
+void Connections::send_reset(const Shared& connection, int side) {
   send_control(connection, side, {},
                [this, connection, side] { break_end(*connection, other(side)); });
+}
+
+// The probe follows the last packet. It is nobody's event, because a kernel answers for a process
+// that is paused or has been killed.
+void Connections::probe(const Shared& connection, int side) {
+  const ConnectionEnd& end = connection->ends[side];
+  if (!end.is_socket || end.broken) return;
+  const std::uint64_t sequence = end.sequence();
+  const bool is_keepalive = sequence == end.acknowledged;
+  send_probe_packet(*connection, side, Owner{}, std::max(engine_.now, end.last_arrival),
+                    [=, this] { probe_arrived(connection, side, sequence, is_keepalive); });
+}
+
+void Connections::probe_arrived(const Shared& connection, int side, std::uint64_t sequence,
+                                bool is_keepalive) {
+  ConnectionEnd& end = connection->ends[side];
+  const ConnectionEnd& peer = connection->ends[other(side)];
+  if (!machines_[peer.owner.machine]->has_power) return;
+  const bool was_read =
+      peer.orphan && !is_keepalive && std::min(sequence, end.sent) <= peer.orphan->read;
+  if (peer.death != ConnectionEnd::Death::kNone && !was_read)
+    return send_reset(connection, other(side));
+  const Key key = packet_key(*connection, side, end.probes++).with(hash_name("acknowledgement"));
+  const Duration delay = net_.packet_delay(peer.owner.machine, end.owner.machine, key);
+  send_probe_packet(*connection, other(side), end.owner, engine_.now + delay,
+                    [connection, &end, sequence] {
+                      PLUMB_ASSERT(sequence <= end.sequence(), "acknowledged before it was sent");
+                      end.acknowledged = std::max(end.acknowledged, sequence);
+                      if (!end.broken && end.on_acknowledgement) end.on_acknowledgement();
+                    });
+}
+
+// Such a packet has no place among the bytes, so it delays none and is in no backlog.
+void Connections::send_probe_packet(Connection& connection, int side, Owner owner, TrueTime arrival,
+                                    UniqueFunction<void()> arrive) {
+  net_.send_packet(connection.ends[side].owner.machine, connection.ends[other(side)].owner.machine,
+                   owner, arrival, std::move(arrive));
+}
+
+// What has not left yet needs an acknowledgement first, so it waits for both directions.
+void Connections::close_after_kill(const Shared& connection, int side) {
+  const ConnectionEnd& end = connection->ends[side];
+  const ConnectionEnd& peer = connection->ends[other(side)];
+  if (!alive(peer.owner)) return;
+  if (!end.orphan) return send_reset(connection, side);
+  if (end.orphan->unsent.empty()) return send_rest(connection, side);
+  send_probe_packet(*connection, other(side), Owner{}, engine_.now,
+                    [this, connection, side] { send_rest(connection, side); });
+}
+
+// No window is needed, because the peer's inbox has no limit and nobody waits for room.
+void Connections::send_rest(const Shared& connection, int side) {
+  ConnectionEnd& end = connection->ends[side];
+  const Bytes unsent = std::exchange(end.orphan->unsent, {});
+  for (std::size_t done = 0; done < unsent.size(); done += kChunkBytesMax) {
+    if (!send_chunk(connection, side, BytesView(unsent).substr(done, kChunkBytesMax)))
+      return send_reset(connection, side);
+  }
+  if (!std::exchange(end.finished, true)) send_finish(connection, side);
+  // Only a socket sends the probes by which it learns that nobody reads any more.
+  if (!connection->ends[other(side)].is_socket) send_reset(connection, side);
 }
 
 void Connections::break_end(Connection& connection, int side) {
@@ -352,6 +425,8 @@ void Connections::detach(const Shared& connection, int side) {
   ConnectionEnd& end = connection->ends[side];
   const bool quiet = end.finished && end.peer_finished;
   if (!quiet) reset(connection, side);
+  if (end.is_socket && end.death == ConnectionEnd::Death::kProcess)
+    close_after_kill(connection, side);
   end.attached = false;
   end.broken = true;
   forget_if_over(*connection);
@@ -367,11 +442,16 @@ void Connections::node_died(const Machine& machine, bool silently) {
   for (const auto& [number, connection] : all) {
     for (const int side : {0, 1}) {
       ConnectionEnd& end = connection->ends[side];
+      const ConnectionEnd& peer = connection->ends[other(side)];
       if (end.owner.machine != machine.index || end.broken) continue;
+      // The machine knows nothing yet of a socket whose first packet is under way.
+      if (peer.is_socket && !end.attached) continue;
       end.broken = true;
       end.death = silently ? ConnectionEnd::Death::kPower : ConnectionEnd::Death::kProcess;
       // Both ends may be on the machine that died.
-      if (!alive(connection->ends[other(side)].owner)) continue;
+      if (!alive(peer.owner)) continue;
+      // detach() closes the socket of a killed process, and probe() finds a peer without power.
+      if (silently ? peer.is_socket : end.is_socket) continue;
       send_control(connection, side, silence,
                    [this, connection = connection, side] { break_end(*connection, other(side)); });
     }

@@ -4,6 +4,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -51,6 +52,21 @@ struct ConnectionEnd {
   fiber::Waker reader;
   std::deque<fiber::Waker> writers;
   bool has_waited = false;  // `reader` has not read since
+
+  // The end of a socket (sim/hosts) follows TCP more closely. The peer's kernel acknowledges its
+  // packets, even while the peer is paused, and nothing tells it that the peer has lost power.
+  // Invariant: acknowledged <= sequence().
+  std::uint64_t sequence() const { return sent + (finished ? 1 : 0); }
+  bool is_socket = false;
+  std::uint64_t acknowledged = 0;
+  std::uint64_t probes = 0;
+  UniqueFunction<void()> on_acknowledgement;  // also for one that acknowledges nothing new
+  // Set if the kill of its node has closed the socket in good order, and not with a reset.
+  struct Orphan {
+    Bytes unsent;  // the kernel still sends these
+    std::uint64_t read = 0;  // any further byte from the peer gets a reset
+  };
+  std::optional<Orphan> orphan;
 };
 
 struct Connection {
@@ -93,6 +109,9 @@ class Connections {
                BytesView bytes);
   void finish_writing(const std::shared_ptr<Connection>& connection, int side);
   void reset(const std::shared_ptr<Connection>& connection, int side);
+  // For a socket: asks the peer's machine to acknowledge all that was sent. The answer may be a
+  // reset, and a machine without power gives none.
+  void probe(const std::shared_ptr<Connection>& connection, int side);
   // The Stream is destroyed.
   void detach(const std::shared_ptr<Connection>& connection, int side);
   void close(SimListener& listener);
@@ -118,9 +137,17 @@ class Connections {
                    UniqueFunction<void()> arrive);
   void send_syn(const Shared& connection, std::uint16_t port);
   void syn_arrived(const Shared& connection, std::uint32_t server, std::uint16_t port);
-  void send_chunk(const Shared& connection, int side, BytesView bytes);
+  // Returns false if the link breaks the connection within this chunk.
+  bool send_chunk(const Shared& connection, int side, BytesView bytes);
   void chunk_arrived(Connection& connection, int side, BytesView bytes, std::uint64_t sent_after,
                      std::uint32_t ticket);
+  void probe_arrived(const Shared& connection, int side, std::uint64_t sequence, bool is_keepalive);
+  void send_probe_packet(Connection& connection, int side, Owner owner, TrueTime arrival,
+                         UniqueFunction<void()> arrive);
+  void close_after_kill(const Shared& connection, int side);
+  void send_rest(const Shared& connection, int side);
+  void send_finish(const Shared& connection, int side);
+  void send_reset(const Shared& connection, int side);
   void tell_freed(const Shared& connection, int side);
   // A packet without a place in the stream of bytes, from `side` to the other.
   void send_control(const Shared& connection, int side, Duration silence,

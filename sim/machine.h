@@ -26,6 +26,9 @@ struct Machine {
   NodeFactory factory;
   Incarnation incarnation;
   MachineClock clock;
+  bool has_power = false;  // from a start to the next loss of power
+  Incarnation booted_in;   // the first start with this power
+  Duration boot_origin;    // of the clock in that start
   DiskState disk;
   std::uint64_t disk_serial = 0;  // of its own disk
   std::uint64_t disk_capacity = UINT64_MAX;

@@ -122,6 +122,11 @@ void Runtime::report_close(NodeId peer) {
   if (close_handler_ && !ending_) close_handler_(peer);
 }
 
+// The event is held until the pause ends.
+void Runtime::note_pause() {
+  if (resume_handler_) engine_.post(engine_.now, machine_.owner(), [this] { resume_handler_(); });
+}
+
 void Runtime::stop() {
   engine_.ledger.note_end_of(machine_.id, engine_.now);
   ending_ = true;
@@ -133,6 +138,7 @@ void Runtime::unwind() { scheduler_.end_all(); }
 void Runtime::drop_callbacks() {
   const Receiver dropped = std::move(receiver_);
   close_handler_ = {};
+  resume_handler_ = {};
   timers_.clear();
 }
 

@@ -11,6 +11,7 @@
 #include "sim/engine.h"
 #include "sim/machine.h"
 #include "sim/net.h"
+#include "sim/operating_system.h"
 
 namespace plumbline::sim {
 
@@ -51,7 +52,7 @@ class Timers {
 // One incarnation of a node: its World, its fibers, and the ports behind that World. Ends with the
 // incarnation; from stop() on, which comes before the node is destroyed, no port has any effect.
 class Runtime final : private Clock,
-                      private Tasks,
+                      private OperatingSystem,
                       private Transport,
                       private RoutedStreams,
                       private Random,
@@ -92,6 +93,7 @@ class Runtime final : private Clock,
   bool deliver(NodeId from, BytesView payload);
   bool has_close_handler() const { return static_cast<bool>(close_handler_); }
   void report_close(NodeId peer);
+  void note_pause();
 
   bool ending() const { return ending_; }
   // Nothing that the node does from now on has an effect; its next wait never ends.
@@ -115,6 +117,12 @@ class Runtime final : private Clock,
   void halt(std::string reason) override;
   void restart(std::string reason) override;
   void end_soon();
+  Boot boot() const override {
+    return {machine_.booted_in, machine_.clock.origin() - machine_.boot_origin};
+  }
+  void set_resume_handler(UniqueFunction<void()> handler) override {
+    resume_handler_ = std::move(handler);
+  }
 
   void send(NodeId to, MessageLabel label, Bytes payload) override;
   void set_receiver(Receiver receiver) override;
@@ -143,6 +151,7 @@ class Runtime final : private Clock,
   std::unique_ptr<SimWorkers> workers_;
   Receiver receiver_;
   CloseHandler close_handler_;
+  UniqueFunction<void()> resume_handler_;
   World world_;
   std::map<std::string, marks::Holding, std::less<>> held_;  // each use but this one counts
   std::uint64_t libc_draws_ = 0;

@@ -29,6 +29,9 @@ class SimStream : public Stream {
   void finish_writing() override { connections_.finish_writing(connection_, side_); }
   void reset() override { connections_.reset(connection_, side_); }
 
+  void probe() { connections_.probe(connection_, side_); }
+
+  ConnectionEnd& end() { return connection_->ends[side_]; }
   const Connection& connection() const { return *connection_; }
   const ConnectionEnd& peer() const { return connection_->ends[1 - side_]; }
   // For the reader, after the last byte.
@@ -68,6 +71,7 @@ class SimListener : public Listener {
   Owner owner() const { return owner_; }
   std::uint16_t port() const { return port_; }
 
+  bool is_socket = false;  // and so are the ends that it accepts
   std::function<Admission(const Connection&)> admit = [](const Connection&) {
     return Admission::kAccept;
   };

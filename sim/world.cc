@@ -127,6 +127,10 @@ void Simulation::start(NodeId id) {
   const Duration origin = engine_->random.between(Key("clock.boot").with(id).with(m.incarnation),
                                                   seconds(1), seconds(100'000));
   m.clock.boot(engine_->now, origin);
+  if (!std::exchange(m.has_power, true)) {
+    m.booted_in = m.incarnation;
+    m.boot_origin = m.clock.origin();
+  }
   engine_->tell(id, m.incarnation, kStart);
   engine_->interception.note_start(id);
   m.runtime = std::make_unique<Runtime>(*engine_, *net_, *connections_, m);
@@ -138,6 +142,7 @@ void Simulation::crash(NodeId id, CrashKind kind) {
   if (!m.up()) {
     if (kind == CrashKind::kPower) {
       engine_->tell(id, m.incarnation, kPowerLoss);
+      m.has_power = false;
       lose_power(*engine_, m);
     }
     return;
@@ -160,6 +165,7 @@ void Simulation::take_down(Machine& m, CrashKind kind) {
   const trace::Kind& how = kind == CrashKind::kPower ? kPowerLoss : by_itself ? kStopped : kKill;
   engine_->tell(m.id, m.incarnation, how);
   if (TraceDetails* details = trace().details()) details->mishaps.note_death(m.id, m.incarnation);
+  if (kind == CrashKind::kPower) m.has_power = false;
   unwind(m, kind);
   if (kind == CrashKind::kProcess) net_->close_connections_from(m);
   m.held.clear();
@@ -195,6 +201,7 @@ void Simulation::pause(NodeId id) {
   if (!m.up() || m.paused) return;
   engine_->tell(id, m.incarnation, kPause);
   m.paused = true;
+  m.runtime->note_pause();
   if (TraceDetails* details = trace().details()) {
     for (const Event& event : m.held) details->mishaps.note_held(id, event.time, m.paused);
   }

@@ -70,10 +70,14 @@ void ProgramNode::step(std::string_view message) {
 }
 
 Json ProgramNode::step_members(bool has_message) {
-  Json members = {{"now_ns", world_.clock.now().ns}, {"wall_ns", world_.clock.wall().ns}};
+  Json members = {{"now_ns", (world_.clock.now() + boot_.clock_offset).ns},
+                  {"wall_ns", world_.clock.wall().ns}};
   if (has_message) members["id"] = messages_in_++;
-  if (!seeded_future_)
-    members.update({{"lockstep", kLockstepVersion}, {"start", world_.incarnation.value}});
+  if (!seeded_future_) {
+    members.update({{"lockstep", kLockstepVersion},
+                    {"start", world_.incarnation.value},
+                    {"boot", boot_.first_start.value}});
+  }
   if (!seeded_future_ && is_timed(*cluster_.scenario().program)) members["timed"] = true;
   if (!seeded_future_ && is_straced()) members["strace"] = true;
   const std::uint64_t future = cluster_.futures_begun();
@@ -105,9 +109,9 @@ void ProgramNode::take_state(Done done) {
   state_ = std::move(done);
   if (timer_) world_.tasks.cancel_timer(*std::exchange(timer_, std::nullopt));
   if (!state_.wake_ns) return;
-  const Instant now = world_.clock.now();
+  const Instant now = world_.clock.now() + boot_.clock_offset;
   const Instant wake = std::clamp(Instant{*state_.wake_ns}, now + kWakeMin, now + kWakeMax);
-  timer_ = world_.tasks.call_at(wake, [this] {
+  timer_ = world_.tasks.call_at(wake - boot_.clock_offset, [this] {
     timer_.reset();
     step({});
   });

@@ -8,6 +8,7 @@
 #include "nodes/fiber/sync.h"
 #include "nodes/world/world.h"
 #include "scenarios/programs/child.h"
+#include "sim/operating_system.h"
 
 namespace plumbline::programs {
 
@@ -39,6 +40,7 @@ class ProgramNode final : public Node {
 
   World& world_;
   ProgramCluster& cluster_;
+  const sim::Boot boot_ = sim::OperatingSystem::of(world_).boot();
   Child child_;
   std::deque<Message> setup_;  // the first one awaits its answer
   std::vector<std::string> early_requests_;

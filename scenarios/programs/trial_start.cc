@@ -32,7 +32,8 @@ Error trial_error(const Stopped& stopped, const std::string& log) {
 Status await_first_message(Child& child, const scenarios::Scenario& scenario,
                            std::set<std::string>& paths) {
   std::string message = line_of(setup_requests(scenario, 1).front());
-  Json members = {{"id", 0}, {"lockstep", kLockstepVersion}, {"seed", 1}, {"start", 1}};
+  Json members = {
+      {"id", 0}, {"lockstep", kLockstepVersion}, {"seed", 1}, {"start", 1}, {"boot", 1}};
   if (is_timed(*scenario.program)) members["timed"] = true;
   std::string log;
   for (std::int64_t now = seconds(1).ns;; message.clear(), members.clear()) {

@@ -11,6 +11,7 @@
 #include "sim/hosts/part.h"
 #include "sim/hosts/socket_part.h"
 #include "sim/hosts/supervisor_process.h"
+#include "sim/operating_system.h"
 #include "sim/supervisor/socket_notes.h"
 #include "sim/trace_details.h"
 
@@ -59,16 +60,17 @@ class SteppedHost : public Host {
         link_{world, run_->simulation, run_->options, run_->running,
               [this](Note note) { send(std::move(note)); }} {
     run_->running[world.self] = this;
-    send(ToSupervisor::encode(
-        process_note::Boot{world.random.below(Key("host.seed"), std::uint64_t{1} << 53)}));
+    const std::uint64_t seed = world.random.below(Key("host.seed"), std::uint64_t{1} << 53);
+    send(ToSupervisor::encode(process_note::Start{seed, boot_.first_start.value}));
+    sim::OperatingSystem::of(world).set_resume_handler(
+        [this] { send(ToSupervisor::encode(process_note::Resumed{})); });
     parts_[Note::Topic::kSockets] = make_socket_part(link_);
-
     parts_[Note::Topic::kFiles] = make_file_part(link_);
   }
 
   ~SteppedHost() override {
     run_->running.erase(world_.self);
-    if (!has_booted_) return;
+    if (!has_started_) return;
     for (const Note& note : exchange({ToSupervisor::encode(process_note::ShutDown{})})) {
       if (note.topic != Note::Topic::kProcesses) parts_.at(note.topic)->take_last(note);
       if (ToSimulator::holds<Stopped>(note)) take(note);
@@ -91,7 +93,7 @@ class SteppedHost : public Host {
       timer_.reset();
       for (const auto& [topic, part] : parts_) part->before_step();
       if (timer_) world_.tasks.cancel_timer(*std::exchange(timer_, {}));
-      has_booted_ = true;
+      has_started_ = true;
       for (Note& note : exchange(std::exchange(unsent_, {}))) take(std::move(note));
     });
   }
@@ -99,7 +101,7 @@ class SteppedHost : public Host {
   std::vector<Note> exchange(std::vector<Note> notes) {
     if (run_->has_stopped) return {};
     const process_note::BeginStep step{
-        world_.self.value, world_.clock.now().ns, world_.clock.wall().ns,
+        world_.self.value, (world_.clock.now() + boot_.clock_offset).ns, world_.clock.wall().ns,
         sim::is_straced(run_->simulation.trace().details(), world_.self)};
     notes.insert(notes.begin(), ToSupervisor::encode(step));
     notes = run_->supervisor.exchange(notes);
@@ -141,14 +143,16 @@ class SteppedHost : public Host {
     if (done.has_read_clock && run_->options.on_clock_read)
       run_->options.on_clock_read(world_.self, done.has_read_wall_clock);
     if (done.next_deadline_ns && unsent_.empty())
-      step_at(std::clamp(Instant{*done.next_deadline_ns}, now + kStepGapMin, now + kStepGapMax));
+      step_at(std::clamp(Instant{*done.next_deadline_ns} - boot_.clock_offset, now + kStepGapMin,
+                         now + kStepGapMax));
   }
 
   std::shared_ptr<Run> run_;
   World& world_;
+  const sim::Boot boot_ = sim::OperatingSystem::of(world_).boot();
   std::vector<Note> unsent_;
   std::optional<TimerId> timer_;
-  bool has_booted_ = false;
+  bool has_started_ = false;
   Instant next_trace_;
   Link link_;
   Commands commands_{link_, run_->output_hashes};

@@ -35,8 +35,9 @@ class Part {
   virtual void after_send() {}
   // In an event of the host, in the order of the notes of all topics. It must not suspend.
   virtual void take(Note note) = 0;
-  // For the notes of Model::shut_down(). The node is being taken down, so its ports have no effect.
-  virtual void take_last(const Note&) {}
+  // For the notes of Model::shut_down() and after_kill(). The node is being taken down, so its
+  // ports have no effect.
+  virtual void take_last(const Note& note) = 0;
 };
 
 }  // namespace plumbline::hosts

@@ -20,8 +20,8 @@ using programs::supervisor::ip_of_node;
 
 // Precedes the bytes of a datagram in a message of the simulator.
 struct DatagramHeader {
-  enum Kind : std::int64_t { kUdp = 11, kIcmp };
-  Kind kind;
+  enum Protocol : std::int64_t { kIcmp = 1, kUdp = 17 };
+  Protocol protocol;
   std::int64_t from, to;
 };
 
@@ -31,6 +31,15 @@ class SocketPart : public Part {
     link.simulation.set_link_settings(
         world_.self, world_.self, {.delay_min = microseconds(5), .delay_max = microseconds(50)});
     world_.transport.set_receiver([this](NodeId, BytesView bytes) { receive_datagram(bytes); });
+  }
+
+  void before_step() override {
+    for (const auto& [id, connection] : connections_) connection->report_acknowledged();
+  }
+
+  // The kill has closed all sockets.
+  void take_last(const Note& note) override {
+    std::visit([this](const auto& one) { on_last(one); }, socket_note::ToSimulator::decode(note));
   }
 
   void take(Note note) override {
@@ -54,6 +63,13 @@ class SocketPart : public Part {
     if (connections_.contains(note.socket)) connections_.at(note.socket)->take(note);
   }
 
+  template <class SocketNote>
+  void on_last(const SocketNote& note) {
+    if constexpr (requires(TcpConnection & connection) { connection.take_last(note); }) {
+      if (connections_.contains(note.socket)) connections_.at(note.socket)->take_last(note);
+    }
+  }
+
   void on(const socket_note::Connect& connect) {
     add_connection(connect.socket)
         .connect(existing(connect.node), {connect.from.pack(), connect.to.pack()});
@@ -71,6 +87,7 @@ class SocketPart : public Part {
     if (port.listener) return;
     port.listener = std::move(*world_.streams.listen({link_.simulation.name(world_.self), number}));
     auto& listener = static_cast<sim::SimListener&>(*port.listener);
+    listener.is_socket = true;
     listener.admit = [this, number](const sim::Connection& connection) {
       return admit(Endpoint::unpack(route_of(connection, number).destination));
     };
@@ -140,7 +157,7 @@ class SocketPart : public Part {
     std::memcpy(&header, bytes.data(), sizeof header);
     link_.send(socket_note::ToSupervisor::encode(socket_note::Datagram{
         Endpoint::unpack(header.from), Endpoint::unpack(header.to),
-        Bytes(bytes.substr(sizeof header)), header.kind == DatagramHeader::kIcmp}));
+        Bytes(bytes.substr(sizeof header)), header.protocol == DatagramHeader::kIcmp}));
   }
 
   Link& link_;

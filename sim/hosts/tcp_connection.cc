@@ -33,6 +33,15 @@ TcpConnection::~TcpConnection() {
   }
   tasks_.cancel_timer(retransmission_);
   tasks_.cancel_timer(keepalive_);
+  if (!stream_) return;
+  sim::ConnectionEnd& own = stream().end();
+  own.on_acknowledgement = {};
+  // Linux resets the connection of a killed process if a byte from the peer is unread.
+  if (own.death != Death::kProcess || !on_end_ || !must_finish_ || stream().peer().sent != taken_)
+    return;
+  const std::string last = writing_ + outbox_;
+  PLUMB_ASSERT(written_ - own.sent <= last.size(), "written bytes are missing");
+  own.orphan = {last.substr(last.size() - (written_ - own.sent)), taken_};
 }
 
 void TcpConnection::connect(NodeId node, sim::Route route) {
@@ -52,8 +61,9 @@ void TcpConnection::connect(NodeId node, sim::Route route) {
   });
 }
 
-void TcpConnection::adopt(std::unique_ptr<Stream> stream) {
-  stream_ = std::move(stream);
+void TcpConnection::adopt(std::unique_ptr<Stream> open) {
+  stream_ = std::move(open);
+  stream().end().on_acknowledgement = [this] { on_acknowledgement(); };
   reader_ = tasks_.spawn("tcp read", [this](Yield& yield) { read(yield); });
   writer_ = tasks_.spawn("tcp write", [this](Yield& yield) { write(yield); });
   last_arrival_ = link_.world.clock.now();
@@ -62,6 +72,7 @@ void TcpConnection::adopt(std::unique_ptr<Stream> stream) {
 
 void TcpConnection::take(const socket_note::Payload& payload) {
   outbox_ += payload.bytes;
+  written_ += payload.bytes.size();
   has_output_.set();
   expect_acknowledgement();
 }
@@ -74,6 +85,7 @@ void TcpConnection::take(const socket_note::Finish&) {
 
 void TcpConnection::take(const socket_note::Taken& taken) {
   taken_ += taken.size;
+  PLUMB_ASSERT(taken_ <= received_, "a socket took bytes that have not arrived");
   has_room_.set();
 }
 
@@ -83,6 +95,11 @@ void TcpConnection::take(const socket_note::Timeouts& timeouts) {
   probes_max_ = timeouts.keepalive_probes;
   user_timeout_ = milliseconds(timeouts.user_timeout_ms);
   keep_alive(0);
+}
+
+void TcpConnection::report_acknowledged() {
+  if (std::exchange(reported_, acknowledged_) != acknowledged_)
+    send(socket_note::Acknowledged{id_, acknowledged_});
 }
 
 void TcpConnection::read(Yield& yield) {
@@ -101,16 +118,14 @@ void TcpConnection::read(Yield& yield) {
 }
 
 void TcpConnection::write(Yield& yield) {
-  for (std::size_t written = 0; !must_finish_ || !outbox_.empty();) {
-    has_output_.wait(yield);
-    has_output_.clear();
-    const std::string bytes = std::exchange(outbox_, {});
-    if (!bytes.empty() && !stream_->write(yield, bytes).ok()) {
-      if (stream().peer().death == Death::kPower) return expect_acknowledgement();
-      return fail(ECONNRESET);
-    }
-    written += bytes.size();
-    if (written >= kTakenMin) send(socket_note::Taken{id_, std::exchange(written, 0)});
+  for (std::size_t unreported = 0;;) {
+    for (; is_stalled_ || (outbox_.empty() && !must_finish_); has_output_.clear())
+      has_output_.wait(yield);
+    if (outbox_.empty()) break;
+    writing_ = std::exchange(outbox_, {});
+    if (!stream_->write(yield, writing_).ok()) return fail(ECONNRESET);
+    unreported += std::exchange(writing_, {}).size();
+    if (unreported >= kTakenMin) send(socket_note::Taken{id_, std::exchange(unreported, 0)});
   }
   stream_->finish_writing();
   has_written_all_ = true;
@@ -122,26 +137,43 @@ void TcpConnection::finish_reading() {
   if (has_written_all_) end();
 }
 
-// The simulator breaks a stream when its peer dies. But Linux closes the sockets of a killed
-// process in good order, and a machine without power sends nothing.
+// The simulator breaks the stream of a killed node that has no sockets. But Linux closes the
+// sockets of a killed process in good order.
 void TcpConnection::on_break() {
   const sim::ConnectionEnd& peer = stream().peer();
-  if (peer.death == Death::kPower) return;
-  if (peer.death == Death::kProcess && peer.sent == received_) return finish_reading();
+  const bool is_settled = peer.sent == received_ && acknowledged_ >= written_;
+  if (!peer.is_socket && peer.death == Death::kProcess && is_settled) return finish_reading();
   fail(ECONNRESET);
 }
 
 void TcpConnection::expect_acknowledgement() {
-  if (!retransmission_) retransmit({}, kRetransmissionMin);
+  if (retransmission_) return;
+  without_progress_ = without_answer_ = {};
+  retransmit(kRetransmissionMin);
 }
 
-// The stream itself delivers the bytes. This only finds out whether TCP would give up.
-void TcpConnection::retransmit(Duration waited, Duration pause) {
-  const Duration left = (user_timeout_.ns > 0 ? user_timeout_ : kSendTimeout) - waited;
+void TcpConnection::on_acknowledgement() {
+  last_arrival_ = link_.world.clock.now();
+  without_answer_ = {};
+  keep_alive(0);
+  if (std::exchange(is_stalled_, false)) has_output_.set();
+  const std::uint64_t total = stream().end().acknowledged;
+  if (std::exchange(acknowledged_, total) == total) return;
+  tasks_.cancel_timer(std::exchange(retransmission_, {}));
+  if (acknowledged_ < written_ + (must_finish_ ? 1 : 0)) expect_acknowledgement();
+}
+
+// A peer that does not read still answers, so only TCP_USER_TIMEOUT ends the wait for it.
+void TcpConnection::retransmit(Duration pause) {
+  const Duration left =
+      user_timeout_.ns > 0 ? user_timeout_ - without_progress_ : kSendTimeout - without_answer_;
   if (left.ns <= 0) return fail(ETIMEDOUT);
-  set_timer(retransmission_, std::min(pause, left), [this, waited, pause] {
-    retransmission_ = {};
-    if (!probe()) retransmit(waited + pause, std::min(pause * 2, kRetransmissionMax));
+  set_timer(retransmission_, std::min(pause, left), [this, pause] {
+    without_progress_ = without_progress_ + pause;
+    without_answer_ = without_answer_ + pause;
+    is_stalled_ = is_stalled_ || is_cut_off();
+    stream().probe();
+    retransmit(std::min(pause * 2, kRetransmissionMax));
   });
 }
 
@@ -155,22 +187,17 @@ void TcpConnection::keep_alive(std::int64_t unanswered) {
   if (retransmission_) return again(keepalive_idle_, 0);
   if (unanswered > 0 && (user_timeout_.ns > 0 ? idle >= user_timeout_ : unanswered >= probes_max_))
     return fail(ETIMEDOUT);
-  probe() ? again(keepalive_idle_, 0) : again(keepalive_interval_, unanswered + 1);
+  stream().probe();
+  again(keepalive_interval_, unanswered + 1);
 }
 
-// Whether the peer's machine would answer a packet now. It resets a connection that it has lost.
-bool TcpConnection::probe() {
+// TCP adapts its timeout to a link that is only slow, so such a link stalls nothing.
+bool TcpConnection::is_cut_off() const {
   const sim::Simulation& simulation = link_.simulation;
-  const sim::ConnectionEnd& peer = stream().peer();
   const NodeId self = link_.world.self;
-  const NodeId other = simulation.nodes()[peer.owner.machine];
-  for (const auto& way : {simulation.link(self, other), simulation.link(other, self)}) {
-    if (way.blocked || way.clogged) return false;
-  }
-  if (peer.death == Death::kPower && !simulation.is_up(other)) return false;
-  if (peer.death != Death::kNone) fail(ECONNRESET);
-  last_arrival_ = link_.world.clock.now();
-  return true;
+  const NodeId other = simulation.nodes()[stream().peer().owner.machine];
+  return std::ranges::any_of(std::array{simulation.link(self, other), simulation.link(other, self)},
+                             [](const auto& way) { return way.blocked || way.clogged; });
 }
 
 void TcpConnection::set_timer(TimerId& timer, Duration delay, UniqueFunction<void()> call) {

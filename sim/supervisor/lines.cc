@@ -83,6 +83,8 @@ Step parse_step(std::string_view line) {
       step.seed = parse_number<std::uint64_t>(value).value();
     } else if (name == R"("start")") {
       step.start = parse_number<std::uint64_t>(value).value();
+    } else if (name == R"("boot")") {
+      step.boot = parse_number<std::uint64_t>(value).value();
     } else if (name == R"("timed")") {
       step.is_timed = value == "true";
     } else if (name == R"("strace")") {

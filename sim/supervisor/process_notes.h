@@ -11,7 +11,7 @@
 
 // The notes of Note::Topic::kProcesses: they frame each step, and control the commands of a host.
 //
-// A run is one Open, and then steps. A step begins with BeginStep. Boot follows that in the first
+// A run is one Open, and then steps. A step begins with BeginStep. Start follows that in the first
 // step of an incarnation, and ShutDown in its last. Each answer ends with Done or Stopped, and
 // nothing follows Stopped.
 namespace plumbline::programs::supervisor::process_note {
@@ -27,10 +27,13 @@ struct BeginStep {
   std::int64_t wall_ns;
   bool is_straced = false;  // the same in all steps of a host
 };
-struct Boot {
+struct Start {
   std::uint64_t seed;
+  std::uint64_t boot;  // differs from that of the last start if the host has lost power since
 };
 struct ShutDown {};
+// The host was paused, as if by SIGSTOP and SIGCONT to all its processes.
+struct Resumed {};
 struct Launch {
   std::uint64_t command;
   std::uint64_t salt;  // decides the ids of its processes
@@ -55,8 +58,8 @@ struct Drop {
   std::uint64_t command;
 };
 
-using ToSupervisor = Vocabulary<Note::Topic::kProcesses, Open, BeginStep, Boot, ShutDown, Launch,
-                                Input, CloseInput, Signal, Drop>;
+using ToSupervisor = Vocabulary<Note::Topic::kProcesses, Open, BeginStep, Start, ShutDown, Resumed,
+                                Launch, Input, CloseInput, Signal, Drop>;
 
 // Where the simulator finds the host's files.
 struct Root {

@@ -85,6 +85,11 @@ struct Accepted {
   std::uint64_t socket;
   Endpoint from, to;
 };
+// The peer's machine has received this many bytes in all. The end of the stream counts as one.
+struct Acknowledged {
+  std::uint64_t socket;
+  std::uint64_t total;
+};
 struct Failed {
   std::uint64_t socket;
   int error;
@@ -112,8 +117,8 @@ struct Datagram {
 
 using ToSimulator = Vocabulary<Note::Topic::kSockets, Listen, Connect, Timeouts, Abort, Payload,
                                Taken, Finish, Datagram>;
-using ToSupervisor = Vocabulary<Note::Topic::kSockets, Connected, Accepted, Failed, Payload, Taken,
-                                Finish, Datagram>;
+using ToSupervisor = Vocabulary<Note::Topic::kSockets, Connected, Accepted, Acknowledged, Failed,
+                                Payload, Taken, Finish, Datagram>;
 
 }  // namespace socket_note
 }  // namespace plumbline::programs::supervisor

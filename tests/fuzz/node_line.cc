@@ -37,12 +37,14 @@ void judge_as_answer(const Json& body, const char* workload, checker::Function f
 
 void pass_through_supervisor(const std::string& message) {
   std::string line = step_line(
-      message, {{"lockstep", 1}, {"start", 2}, {"seed", 3}, {"now_ns", 4}, {"wall_ns", 5}});
+      message,
+      {{"lockstep", 1}, {"start", 2}, {"boot", 1}, {"seed", 3}, {"now_ns", 4}, {"wall_ns", 5}});
   PLUMB_ASSERT(line.find('\n') == line.size() - 1);
   line.pop_back();
   const supervisor::Step step = supervisor::parse_step(line);
   PLUMB_ASSERT(step.message == message + "\n");
-  PLUMB_ASSERT(step.start == 2 && step.seed == 3U && step.now_ns == 4 && step.wall_ns == 5);
+  PLUMB_ASSERT(step.start == 2 && step.boot == 1 && step.seed == 3U && step.now_ns == 4 &&
+               step.wall_ns == 5);
 }
 
 void try_line(std::string_view text) {

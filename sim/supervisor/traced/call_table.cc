@@ -56,6 +56,8 @@ constexpr Condition kPlainCommand = {
 constexpr Condition kPlainRequest = {
     1, kIntBits, kOneOf<TCGETS, FIONREAD, FIONBIO, FIOCLEX, FIONCLEX>,
     "for `TCGETS`, `FIONREAD`, `FIONBIO`, `FIOCLEX` and `FIONCLEX`"};
+constexpr Condition kPlainRequestOnHost = {1, kIntBits, kOneOf<TCGETS, FIONBIO, FIOCLEX, FIONCLEX>,
+                                           "for `TCGETS`, `FIONBIO`, `FIOCLEX` and `FIONCLEX`"};
 constexpr Condition kOnlyAsks = {0, kIntBits, kOneOf<kIntBits>, "if it only asks"};
 constexpr Condition kKeepsCpuidTrap = {0, kAllBits, kOneOf<ARCH_SET_CPUID>,
                                        "except for `ARCH_SET_CPUID`", /*is_negated=*/true};
@@ -95,7 +97,7 @@ constexpr CallRow kRows[] = {
     {14, "rt_sigprocmask", {kInt, kHex, kHex, kLong}, kPass},
     {15, "rt_sigreturn", {}, kPass},
     {16, "ioctl", {kFd, kHex, kHex},
-     to(kOptions).unless(kPlainRequest), to(kNet, kDisk, kOptions).unless(kPlainRequest)},
+     to(kOptions).unless(kPlainRequest), to(kNet, kDisk, kOptions).unless(kPlainRequestOnHost)},
     {17, "pread64", {kFd, kOut, kLong, kLong}, to(kIo), to(kDisk, kIo)},
     {18, "pwrite64", {kFd, kIn, kLong, kLong}, kPass, to(kDisk)},
     {19, "readv", {kFd, kOutVector, kInt}, to(kIo), to(kNet, kDisk, kIo)},

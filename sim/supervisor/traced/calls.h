@@ -61,6 +61,8 @@ bool handle_poll_call(Program& program, Thread& thread, const Call& call);
 // Waits for Event::kFiles. On a host, the thread sleeps on while none of its `files` is ready.
 void wait_for_files(Program& program, Thread& thread, const std::vector<pollfd>& files,
                     std::optional<Nanos> deadline = {});
+// For a wait that has just begun, and that SIGSTOP and SIGCONT end with EINTR.
+void fail_after_stop(const Program& program, Thread& thread, std::optional<Nanos> deadline);
 // A copy of the thread's descriptor, which the caller must close, or -1.
 int borrow_descriptor(Program& program, const Thread& thread, int descriptor);
 
@@ -98,6 +100,7 @@ std::optional<std::string> text_of_host_file(Program& program, const Thread& rea
 std::optional<std::string> text_of_machine_file(const Program& program, const std::string& path);
 std::optional<std::string> text_of_thread_file(const Program& program, const Thread& thread,
                                                const std::string& name);
+std::string uuid_line(std::uint64_t bits);
 // Of the real /proc/ID/stat; empty if there is no such thread.
 std::vector<std::string> stat_fields_of(pid_t thread);
 inline constexpr Word kMemoryBytes = Word{4} << 30;  // half of it is free

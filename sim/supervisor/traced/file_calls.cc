@@ -66,6 +66,8 @@ long move_bytes(Program& program, Thread& thread, const Transfer& transfer) {
     const short event = transfer.is_write ? POLLOUT : POLLIN;
     wait_for_files(program, thread, {{transfer.call.int_arg(0), event, 0}}, deadline);
     thread.blocked_on = transfer.call.int_arg(0);
+    if (timeout > 0) fail_after_stop(program, thread, deadline);
+    if (done > 0) thread.result_after_stop = done;
     continue_later(thread, done, deadline);
     return result;
   }

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "sim/supervisor/process_notes.h"
+#include "sim/supervisor/socket_notes.h"
 #include "sim/supervisor/traced/program.h"
 
 namespace plumbline::programs::supervisor {
@@ -25,6 +27,22 @@ class Model {
   virtual std::optional<Nanos> next_deadline() const { return std::nullopt; }
   // Before the host's processes are killed. Its notes still arrive.
   virtual void shut_down() {}
+  // After that kill, which has closed their descriptors. These notes arrive too.
+  virtual void after_kill() {}
+};
+
+// The local address of a TCP connection that this host has closed first.
+struct TimeWait {
+  Endpoint local;
+  bool reuses_address;
+  bool reuses_port;
+  Nanos until;
+};
+
+// What the models of a host keep from one incarnation to the next, until the host loses power.
+struct KernelState {
+  std::uint64_t starts = 0;              // of incarnations, with the present one
+  std::deque<TimeWait> time_waits = {};  // in the order of their ends
 };
 
 // One incarnation of a simulated node. All its commands run in one Program.
@@ -41,6 +59,7 @@ struct Host {
   std::vector<std::string> host_folders;
   Program& program;
   std::uint64_t seed;
+  KernelState& kernel;
   std::vector<Note> notes = {};                     // for the simulator, at the end of the step
   std::vector<std::unique_ptr<Model>> models = {};  // in the order of Note::Topic
   bool has_signalfd = false;                        // which only its own process can poll

@@ -1,3 +1,13 @@
+// The loop over the steps of all hosts, and their starts and ends.
+//
+// A kill ends an Incarnation: the processes, and the mounts that show the simulated disk. All else
+// that Linux holds for the host is in its Kernel, which only a loss of power replaces.
+//
+// Invariants:
+// - A host has at most one Incarnation, and then a Kernel that outlives it.
+// - During a step, the supervisor is in the namespaces of that step's host.
+// - Within one Kernel, the monotonic clock never goes back, and no process id is used twice.
+
 #include <unistd.h>
 
 #include <chrono>
@@ -7,6 +17,7 @@
 #include <span>
 #include <utility>
 
+#include "nodes/base/assert.h"
 #include "sim/supervisor/traced/file_model.h"
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/namespaces.h"
@@ -23,15 +34,30 @@ using process_note::Open;
 using process_note::ToSimulator;
 using process_note::ToSupervisor;
 
+struct Kernel {
+  std::uint64_t boot;
+  std::uint64_t boot_id;
+  Namespaces namespaces = {};  // with /dev/shm, and System V's memory and semaphores
+  KernelState state = {};
+  // Of the last incarnation. System V's objects name the processes that have used them.
+  std::map<ThreadId, pid_t> real_pids = {};
+  Nanos last_reading = 0;  // of its clock, which work moves beyond the simulator's
+};
+
 struct Incarnation {
-  Incarnation(const Open& open, const BeginStep& step, std::uint64_t seed, Children& children)
-      : program(seed, children), host{step.node, open.servers, open.host_folders, program, seed} {
+  Incarnation(const Open& open, const BeginStep& step, std::uint64_t seed, Kernel& kernel,
+              Children& children)
+      : program(seed, children), host{step.node, open.servers, open.host_folders,
+                                      program,   seed,         kernel.state} {
+    ++kernel.state.starts;
     program.host = &host;
     if (step.is_straced) program.strace.emplace(program.scheduler, /*is_on_host=*/true);
+    program.boot_id = kernel.boot_id;
+    program.real_pids = std::move(kernel.real_pids);
+    program.scheduler.advance_to(kernel.last_reading);
     program.set_clocks(step.monotonic_ns, step.wall_ns);
     host.models.push_back(make_process_model(host));
     host.models.push_back(make_socket_model(host));
-
     host.models.push_back(make_file_model(host));
     show_checkout(open.view);  // the host's own /tmp may have hidden it
   }
@@ -57,8 +83,8 @@ class AllHosts {
   std::vector<Note> step(std::span<const Note> notes) {
     const auto step = ToSupervisor::decode_as<BeginStep>(notes.front());
     children_.begin_step();
-    if (notes.size() > 1 && ToSupervisor::holds<process_note::Boot>(notes[1])) {
-      boot(step, ToSupervisor::decode_as<process_note::Boot>(notes[1]).seed);
+    if (notes.size() > 1 && ToSupervisor::holds<process_note::Start>(notes[1])) {
+      start(step, ToSupervisor::decode_as<process_note::Start>(notes[1]));
       notes = notes.subspan(1);
     }
     if (std::exchange(entered_, step.node) != step.node) namespaces_.at(step.node).enter();
@@ -91,20 +117,32 @@ class AllHosts {
   }
 
  private:
-  void boot(const BeginStep& step, std::uint64_t seed) {
+  void start(const BeginStep& step, const process_note::Start& start) {
+    PLUMB_ASSERT(!running_.contains(step.node), "a host starts while it is up");
     namespaces_.erase(step.node);
-    shared_.enter_new_host();
+    if (!kernels_.contains(step.node) || kernels_.at(step.node).boot != start.boot) {
+      kernels_.erase(step.node);
+      shared_.enter_new_host();
+      kernels_.emplace(step.node, Kernel{start.boot, start.seed});
+    }
+    Kernel& kernel = kernels_.at(step.node);
+    kernel.namespaces.enter_with_own_mounts();
     const std::string root = namespaces_[entered_ = step.node].root();
-    Host& host = running_.try_emplace(step.node, open_, step, seed, children_).first->second.host;
-    host.send(process_note::Root{root});
+    running_.try_emplace(step.node, open_, step, start.seed, kernel, children_);
+    running_.at(step.node).host.send(process_note::Root{root});
   }
 
   std::vector<Note> shut_down(Host& host) {
+    Program& program = host.program;
     for (const auto& model : host.models) model->shut_down();
-    host.send(done_note(host));
-    std::vector<Note> notes = std::exchange(host.notes, {});
-    while (!host.program.threads.empty())
-      host.program.remove_command(host.program.threads.begin()->second.command);
+    while (!program.threads.empty())
+      program.remove_command(program.threads.begin()->second.command);
+    for (const auto& model : host.models) model->after_kill();
+    host.send(process_note::Done{program.hash_of_calls});
+    Kernel& kernel = kernels_.at(host.node);
+    kernel.real_pids = std::move(program.real_pids);
+    kernel.last_reading = program.scheduler.last_reading();
+    std::vector<Note> notes = std::move(host.notes);
     running_.erase(host.node);
     return notes;
   }
@@ -112,6 +150,7 @@ class AllHosts {
   const Open& open_;
   Children children_{kHangAfter, kStepsOnOneCore};
   Namespaces shared_;
+  std::map<std::int64_t, Kernel> kernels_;
   std::map<std::int64_t, Namespaces> namespaces_;  // also of hosts that are down, for their files
   std::map<std::int64_t, Incarnation> running_;
   std::int64_t entered_ = 0;

@@ -50,6 +50,7 @@ void change_semaphores(Program& program, Thread& thread, const Call& call, Word 
   if (result == 0) program.scheduler.wake({Event::kFiles});
   if (result != Tracee::kBlocked) return;
   program.scheduler.wait({Event::kFiles}, deadline);
+  fail_after_stop(program, thread, deadline);
   thread.on_wake = [&thread, deadline](WokenBy cause) {
     if (cause == WokenBy::kDeadline) return thread.answer(-EAGAIN);
     thread.poll_deadline = deadline;

@@ -5,6 +5,7 @@
 #include <sstream>
 #include <utility>
 
+#include "nodes/base/hash.h"
 #include "sim/supervisor/traced/calls.h"
 
 namespace plumbline::programs::supervisor {
@@ -80,6 +81,12 @@ std::string stat_text(const Program& program, const Thread& thread) {
 
 }  // namespace
 
+std::string uuid_line(std::uint64_t bits) {
+  const std::uint64_t low = mix(bits);
+  return fmt::format("{:08x}-{:04x}-4{:03x}-8{:03x}-{:012x}\n", bits >> 32, bits >> 16 & 0xffff,
+                     bits & 0xfff, low & 0xfff, low >> 16);
+}
+
 std::vector<std::string> stat_fields_of(pid_t thread) {
   std::string text;
   if (!std::getline(std::ifstream(fmt::format("/proc/{}/stat", thread)), text, '\0')) return {};
@@ -105,6 +112,7 @@ std::optional<std::string> text_of_machine_file(const Program& program, const st
                            "/sys/devices/system/cpu/present"}) {
     if (path == list) return "0\n";
   }
+  if (path == "/proc/sys/kernel/random/boot_id") return uuid_line(mix(program.boot_id));
   if (path == "/proc/cpuinfo") return cpuinfo_text();
   if (path == "/proc/loadavg") return "0.00 0.00 0.00 1/1 1\n";
   if (path == "/proc/uptime") return fmt::format("{}.{:02} 0.00\n", ticks / 100, ticks % 100);

@@ -69,10 +69,16 @@ Mirror::Mirror(Host& host)
     : host(host),
       program(host.program),
       roots_(mount_disk(host)),
-      shared_memory_(find_file("/dev/shm").status.st_dev) {}
+      shared_memory_(find_file("/dev/shm").status.st_dev) {
+  if (host.kernel.starts == 1)
+    std::erase_if(file_records, [&](const auto& one) { return one.second.node == host.node; });
+}
 
+// The files of /dev/shm stay until a loss of power.
 Mirror::~Mirror() {
-  std::erase_if(file_records, [&](const auto& one) { return one.second.node == host.node; });
+  std::erase_if(file_records, [&](const auto& one) {
+    return one.second.node == host.node && one.first.first != shared_memory_;
+  });
 }
 
 void Mirror::take(const Note& note) {

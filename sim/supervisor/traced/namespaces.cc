@@ -214,6 +214,11 @@ void Namespaces::enter_new_host() const {
   }
 }
 
+void Namespaces::enter_with_own_mounts() const {
+  enter();
+  require(::unshare(CLONE_NEWNS) == 0, "create a namespace");
+}
+
 std::string Namespaces::root() const {
   return fmt::format("/proc/{}/fd/{}", ::getpid(), root_.get());
 }

@@ -23,8 +23,10 @@ class Namespaces {
   Namespaces();
 
   void enter() const;
-  // Enters new namespaces, which begin with the mounts of these.
+  // Enters new namespaces, which begin with the mounts of these and an empty /dev/shm.
   void enter_new_host() const;
+  // Enters these namespaces, but with a copy of their mounts.
+  void enter_with_own_mounts() const;
   // Where another process of this user finds their files.
   std::string root() const;
 

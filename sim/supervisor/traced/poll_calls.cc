@@ -91,6 +91,7 @@ bool wait_without_attempt(Program& program, Thread& thread, const Call& endless,
   if (count > 0) program.scheduler.count_glance(Scheduler::kEmptyPoll);
   if (count != 0) return count > 0;
   wait_for_files(program, thread, files_of(thread, endless), deadline);
+  fail_after_stop(program, thread, deadline);
   thread.on_wake = [=, &program, &thread](WokenBy cause) {
     if (cause == WokenBy::kDeadline) return thread.answer(0);
     if (!program.host->has_signalfd && give_events(program, thread, endless) > 0) return;
@@ -113,6 +114,8 @@ long handle_poll(Program& program, Thread& thread, const Call& endless,
     wait_for_files(program, thread,
                    program.host != nullptr ? files_of(thread, endless) : std::vector<pollfd>(),
                    deadline);
+    if (is_epoll(endless) || endless.number == SYS_rt_sigtimedwait)
+      fail_after_stop(program, thread, deadline);
     thread.on_wake = [&program, &thread, deadline](WokenBy cause) {
       store_time_left(program, thread, deadline);
       if (cause == WokenBy::kDeadline) return answer_timeout(thread, thread.call());
@@ -141,6 +144,10 @@ void wait_for_files(Program& program, Thread& thread, const std::vector<pollfd>&
   for (const pollfd& file : files) {
     if (file.fd >= 0) program.watches.add(thread.id, program.copy_of(thread, file.fd), file.events);
   }
+}
+
+void fail_after_stop(const Program& program, Thread& thread, std::optional<Nanos> deadline) {
+  if (!deadline || deadline > program.scheduler.now()) thread.result_after_stop = -EINTR;
 }
 
 int borrow_descriptor(Program& program, const Thread& thread, int descriptor) {

@@ -63,14 +63,8 @@ std::optional<std::string> text_of_host_file(Program& program, const Thread& rea
   if (name == "/mounts") return "/dev/root / ext4 rw,relatime 0 0\n";
   if (name == "/mountinfo") return "1 1 8:1 / / rw,relatime - ext4 /dev/root rw\n";
   if (name == "/sys/kernel/hostname") return program.host->name() + "\n";
-  const bool is_of_boot = name == "/sys/kernel/random/boot_id";
-  if (!is_of_boot && name != "/sys/kernel/random/uuid") return std::nullopt;
-  const std::uint64_t high = is_of_boot
-                                 ? mix(program.host->seed)
-                                 : hash_name(program.scheduler.random_bytes(reader.process, 16));
-  const std::uint64_t low = mix(high);
-  return fmt::format("{:08x}-{:04x}-4{:03x}-8{:03x}-{:012x}\n", high >> 32, high >> 16 & 0xffff,
-                     high & 0xfff, low & 0xfff, low >> 16);
+  if (name != "/sys/kernel/random/uuid") return std::nullopt;
+  return uuid_line(hash_name(program.scheduler.random_bytes(reader.process, 16)));
 }
 
 }  // namespace plumbline::programs::supervisor

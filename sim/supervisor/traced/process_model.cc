@@ -71,6 +71,9 @@ class ProcessModel : public Model {
   void on(const process_note::Signal& signal) {
     program_.signal_command(signal.command, signal.number);
   }
+  void on(const process_note::Resumed&) {
+    for (auto& [id, thread] : program_.threads) program_.interrupt_by_stop(thread);
+  }
   void on(const process_note::Drop& drop) {
     program_.remove_command(drop.command);
     unread_.erase(drop.command);

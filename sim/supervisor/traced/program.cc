@@ -45,6 +45,7 @@ void fail_call(Thread& thread, int error) {
 
 Program::Program(const std::vector<std::string>& command, const Step& init, Children& all_children)
     : children(all_children), salt_(combine(hash_name(init.dest), init.start)) {
+  boot_id = combine(hash_name(init.dest), init.boot);
   scheduler.set_seed(combine(salt_, init.seed.value_or(0)));
   if (init.is_straced) strace.emplace(scheduler, /*is_on_host=*/false);
   start_command(0, {command, program_environment()}, scheduler.draw());
@@ -189,6 +190,7 @@ void Program::send_death_signals() {
 void Program::run_thread(Thread& thread) {
   watches.remove(thread.id);
   running_command = thread.command;
+  thread.result_after_stop.reset();
   try {
     if (thread.on_wake) std::exchange(thread.on_wake, {})(scheduler.woken_by(thread.id));
     if (thread.waits_for_disk) return;
@@ -371,6 +373,16 @@ void Program::interrupt_process(ThreadId process) {
   for (const auto& [id, thread] : threads) {
     if (thread.process == process && interrupt(thread)) return;
   }
+}
+
+void Program::interrupt_by_stop(Thread& thread) {
+  const std::optional<long> result = std::exchange(thread.result_after_stop, {});
+  if (!result) return;
+  PLUMB_ASSERT(!thread.waits_for_disk && !thread.is_in_vfork, "no signal ends these waits");
+  thread.blocked_on = -1;
+  thread.on_wake = [&thread, result](WokenBy) { thread.answer(*result); };
+  watches.remove(thread.id);
+  scheduler.interrupt(thread.id);
 }
 
 ThreadId Program::id_of(pid_t process) const {

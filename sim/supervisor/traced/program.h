@@ -58,7 +58,9 @@ struct Thread : Tracee {
   std::optional<Nanos> poll_deadline;
   Word bytes_written = 0;  // or received, with MSG_WAITALL
   int blocked_on = -1;     // the descriptor of a transfer
-  Word scratch = 0;        // PATH_MAX bytes of its memory, for the arguments of an attempt
+  // What the call in which it waits returns after SIGSTOP and SIGCONT. Without this, it goes on.
+  std::optional<long> result_after_stop;
+  Word scratch = 0;  // PATH_MAX bytes of its memory, for the arguments of an attempt
   ThreadSettings settings = {};
   ThreadId creator = 0;  // when that thread ends, this process gets `death_signal`
   int death_signal = 0;
@@ -137,6 +139,8 @@ class Program {
   // Ends the thread's wait if it has a signal to handle, and returns whether it has.
   bool interrupt(const Thread& thread);
   void interrupt_process(ThreadId process);
+  // Ends the thread's wait if a stop of its process does that on Linux; see signal(7).
+  void interrupt_by_stop(Thread& thread);
   // The id that the program knows for a real process, or 0.
   ThreadId id_of(pid_t process) const;
   // The kernel's id for a thread, a process or a group of the program. For any other positive id
@@ -159,6 +163,7 @@ class Program {
   ClockPage clock_page;
   std::map<ThreadId, pid_t> real_pids;  // includes ended processes, which a parent can wait for
   Nanos wall_offset = 0;                // wall clock minus monotonic clock
+  std::uint64_t boot_id = 0;            // changes with each loss of power
   std::set<std::string> warnings;       // that are in the log already
   CommandId running_command = 0;
   std::uint64_t hash_of_calls = 0;

@@ -69,8 +69,10 @@ void signal_process(Program& program, ThreadId process, int signal) {
     return program.end_process(process, program.children.kill(real));
   }
   if (changes_pause(program, signal)) {
-    for (const auto& [id, thread] : program.threads) {
-      if (thread.process == process) program.scheduler.set_paused(id, signal == SIGSTOP);
+    for (auto& [id, thread] : program.threads) {
+      if (thread.process != process) continue;
+      program.scheduler.set_paused(id, signal == SIGSTOP);
+      if (signal == SIGSTOP) program.interrupt_by_stop(thread);
     }
     return;
   }

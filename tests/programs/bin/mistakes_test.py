@@ -1,6 +1,7 @@
 """What `sim --bin` says about a careless node or command: mistakes_test.py PLUMBLINE."""
 
 import json
+import re
 import shutil
 
 import support
@@ -130,6 +131,17 @@ class Seeds(OneNode):
 
 class Habits(OneNode):
     """What nodes and commands for Maelstrom often do is no mistake."""
+
+    def test_only_a_loss_of_power_restarts_the_machine(self):
+        self.write("""print("boot", open("/proc/sys/kernel/random/boot_id").read().strip(),
+              open("/proc/stat").read().split()[-1], file=sys.stderr)""", when="==")
+        for fault, has_one_boot in (("kill", True), ("power-loss", False)):
+            self.run_node(f"--nemesis {fault} --nemesis-interval 0.2", code=0)
+            shown = self.plumbline("replay", "--scenario=out/echo.json", "--seed=1", "--grep=boot")
+            boots = re.findall(r"boot (\S{36}) (\d+)", shown)
+            self.assertGreater(len(boots), 1)
+            for values in zip(*boots):
+                self.assertEqual(len(set(values)), 1 if has_one_boot else len(boots), boots)
 
     def test_a_poll_of_the_whole_log_may_time_out(self):
         self.write("""log = globals().setdefault("log", [])

@@ -79,6 +79,57 @@ TEST_F(HostCommands, KillAtAnyMomentLeavesAHostThatBootsAgain) {
   EXPECT_EQ(output_within(1), "up\n");
 }
 
+TEST_F(HostCommands, KernelKeepsItsStateUntilALossOfPower) {
+  const auto run = [this](const std::string& text) {
+    const auto process = shell(text);
+    return output_within(1);
+  };
+  const std::string boot = "cat /proc/sys/kernel/random/boot_id; grep btime /proc/stat";
+  const std::string memory = R"(stat -c '%s %u %y' /dev/shm/kept; python3 -ISc '
+import ctypes; c = ctypes.CDLL(None); status = (ctypes.c_int * 28)()
+c.shmctl(c.shmget(7, 0, 0), 2, status)
+print("creator", status[20], "value", c.semctl(c.semget(7, 0, 0), 0, 12))')";
+  ASSERT_EQ(run(R"(echo text >/dev/shm/kept; chown 7 /dev/shm/kept; python3 -ISc '
+import ctypes; c = ctypes.CDLL(None)
+c.shmget(7, 1, 0o1600); c.semctl(c.semget(7, 1, 0o1600), 0, 16, 5)')"),
+            "");
+  const std::string first_boot = run(boot);
+  const std::string first_memory = run(memory);
+  EXPECT_THAT(first_memory, testing::MatchesRegex("5 7 2024.*creator [1-9][0-9]+ value 5\n"));
+  const double uptime = std::stod(run("cat /proc/uptime"));
+
+  simulation.kill(node);
+  simulation.run_for(seconds(10));
+  simulation.start(node);
+  EXPECT_NEAR(std::stod(run("cat /proc/uptime")), uptime + 11, 0.2);
+  EXPECT_EQ(run(boot), first_boot);
+  EXPECT_EQ(run(memory), first_memory);
+
+  // The power fails while the node is down, and the next start ends before its first step.
+  simulation.kill(node);
+  simulation.power_loss(node);
+  simulation.start(node);
+  simulation.kill(node);
+  simulation.start(node);
+  const std::string second_boot = run(boot);
+  EXPECT_NE(second_boot.substr(0, 36), first_boot.substr(0, 36));
+  EXPECT_NE(second_boot.substr(36), first_boot.substr(36));
+  EXPECT_THAT(run(memory), testing::MatchesRegex("stat: .*creator 0 value -1\n"));
+}
+
+TEST_F(HostCommands, PauseOfTheHostInterruptsEpollButNotPoll) {
+  const auto process = shell(R"sh(
+for call in 'epoll_wait(c.epoll_create(1), bytes(12), 1, 5000)' 'poll(0, 0, 5000)'; do
+  python3 -ISc "import ctypes; c = ctypes.CDLL(None); print(c.$call)" &
+done)sh");
+  EXPECT_EQ(output_within(1), "");
+  simulation.pause(node);
+  EXPECT_EQ(output_within(1), "");
+  simulation.resume(node);
+  EXPECT_EQ(output_within(1), "-1\n");
+  EXPECT_EQ(output_within(3), "0\n");
+}
+
 TEST_F(HostCommands, MissingProgramEndsAsInAShell) {
   const auto process = launch({{"/no/such/program"}});
   EXPECT_THAT(output_within(1), testing::HasSubstr("cannot start /no/such/program"));

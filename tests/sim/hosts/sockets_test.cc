@@ -16,11 +16,13 @@ namespace {
 
 constexpr const char* kSocketPrelude = R"(
 from socket import *
-import errno, signal
+import errno, fcntl, signal, struct, termios, time
 def show(call, *words):
   try: print(call(*words), end=';')
   except OSError as error: print(errno.errorcode[error.errno], end=';')
 def dial(host='n1', port=80): return create_connection((host, port))
+def unacknowledged(c): return struct.unpack('i', fcntl.ioctl(c, termios.TIOCOUTQ, bytes(4)))[0]
+def count_all(c): return len(c.makefile('rb').read())
 )";
 
 class Sockets : public testing::Test {
@@ -120,6 +122,74 @@ TEST_F(Sockets, KilledPeerClosesInGoodOrder) {
   EXPECT_EQ(pass(seconds(1)), "");
   let_client_send();
   EXPECT_TRUE(pass(seconds(1)).ends_with("Broken pipe\n"));
+}
+
+TEST_F(Sockets, BytesOfAKilledWriterArrive) {
+  python(kOne, "c = create_server(('', 80)).accept()[0]; time.sleep(9); show(count_all, c)");
+  EXPECT_EQ(python(kTwo, "c = dial(); show(c.send, bytes(2_000_000))"), "2000000;");
+  simulation.kill(kTwo);
+  EXPECT_EQ(pass(seconds(10)), "2000000;");
+}
+
+TEST_F(Sockets, KillResetsAConnectionWithUnreadBytesOrALingerOfZero) {
+  python(kOne, R"(l = create_server(('', 80)); all = [l.accept()[0] for _ in range(3)]
+all[1].setsockopt(SOL_SOCKET, SO_LINGER, struct.pack('ii', 1, 0)))");
+  python(kTwo, R"(all = [dial() for _ in range(4)]; all[0].send(b'a')
+for c in all: show(c.recv, 1))");
+  simulation.kill(kOne);
+  EXPECT_EQ(pass(seconds(1)), "ECONNRESET;ECONNRESET;b'';ECONNRESET;");
+}
+
+TEST_F(Sockets, PortOfAKilledServerIsInUseForAMinute) {
+  const std::string bind = "show(socket().bind, ('', 80))";
+  for (const bool loses_power : {false, true}) {
+    connect_and("c.recv(1); c.close()");
+    loses_power ? simulation.power_loss(kOne) : simulation.kill(kOne);
+    EXPECT_EQ(python(kOne, bind), loses_power ? "None;" : "EADDRINUSE;");
+    pass(seconds(60));
+    EXPECT_EQ(python(kOne, bind), "None;");
+  }
+}
+
+TEST_F(Sockets, StreamStallsWithoutAcknowledgements) {
+  python(kOne, "c = create_server(('', 80)).accept()[0]\nwhile True: show(c.recv, 9)");
+  python(kTwo,
+         "signal.signal(signal.SIGUSR1, lambda *_: c.send(b'a')); c = dial()\n"
+         "while True: signal.pause()");
+  simulation.set_link(kOne, kTwo, {.blocked = true});
+  for (const char* arrival : {"b'a';", "", ""}) {
+    let_client_send();
+    EXPECT_EQ(pass(seconds(1)), arrival);
+  }
+  simulation.set_link(kOne, kTwo, {});
+  EXPECT_EQ(pass(seconds(1)), "b'aa';");
+}
+
+TEST_F(Sockets, OutputQueueHoldsBytesUntilTheirAcknowledgement) {
+  python(kOne, "c = create_server(('', 80)).accept()[0]");
+  python(kTwo, R"(c = dial()
+while True: time.sleep(3); show(unacknowledged, c); c.send(b'abc'))");
+  simulation.pause(kOne);
+  EXPECT_EQ(pass(seconds(6)), "0;0;");
+  simulation.set_link(kOne, kTwo, {.blocked = true});
+  EXPECT_EQ(pass(seconds(9)), "0;3;6;");
+  simulation.set_link(kOne, kTwo, {});
+  EXPECT_EQ(pass(seconds(3)), "0;");
+}
+
+TEST_F(Sockets, UserTimeoutSparesASlowReader) {
+  python(kOne, R"(c = create_server(('', 80)).accept()[0]
+for _ in range(9): time.sleep(4); c.recv(400_000, MSG_WAITALL))");
+  python(kTwo, R"(c = dial(); c.setsockopt(SOL_TCP, TCP_USER_TIMEOUT, 5000)
+show(c.sendall, bytes(9_000_000)))");
+  EXPECT_EQ(pass(seconds(36)), "");
+  EXPECT_EQ(pass(seconds(6)), "ETIMEDOUT;");
+}
+
+TEST_F(Sockets, WriterWaitsWithoutALimitForAPeerThatDoesNotRead) {
+  python(kOne, "c = create_server(('', 80)).accept()[0]; time.sleep(3000); show(count_all, c)");
+  python(kTwo, "c = dial(); c.sendall(bytes(5_000_000)); c.close()");
+  EXPECT_EQ(pass(seconds(3010)), "5000000;");
 }
 
 TEST_F(Sockets, PeerWithoutPowerIsSilentUntilItGetsBytes) {

@@ -5,15 +5,22 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <variant>
 #include <vector>
+
+#include "nodes/base/assert.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
 
 // About what Linux's default buffer holds of small datagrams.
 constexpr std::size_t kDatagramsMax = 256;
+// So many always fit into the program's socket. A removal leaves one, so only a program that has
+// ignored as many arrivals misses an edge.
+constexpr std::size_t kTokensMax = 128;
+constexpr Nanos kTimeWait = 60 * kSecond;
 
 // For the whole run, because several nodes share the clients' address.
 std::map<Ip, std::uint64_t> ports_tried;
@@ -77,6 +84,26 @@ void Network::bind(IpSocket& socket, Endpoint local) {
   if (!host_.is_server()) client_at_port[local.port] = host_.node;
 }
 
+void Network::check_time_waits(const IpSocket& socket, Endpoint local) const {
+  if (!socket.is_tcp()) return;
+  if (local.ip == kAnyIp && socket.option(SOL_IPV6, IPV6_V6ONLY)) local.ip = kAnyIp6;
+  for (const TimeWait& other : host_.kernel.time_waits) {
+    fail_unless(other.until <= host_.program.scheduler.now() || !local.covers(other.local) ||
+                    (other.reuses_address && socket.option(SOL_SOCKET, SO_REUSEADDR)) ||
+                    (other.reuses_port && socket.option(SOL_SOCKET, SO_REUSEPORT)),
+                EADDRINUSE);
+  }
+}
+
+void Network::begin_time_wait(const IpSocket& socket) {
+  if (!socket.has_finished_first) return;
+  const Nanos now = host_.program.scheduler.now();
+  std::deque<TimeWait>& all = host_.kernel.time_waits;
+  while (!all.empty() && all.front().until <= now) all.pop_front();
+  all.push_back({socket.local, socket.option(SOL_SOCKET, SO_REUSEADDR) != 0,
+                 socket.option(SOL_SOCKET, SO_REUSEPORT) != 0, now + kTimeWait});
+}
+
 void Network::listen(IpSocket& socket, std::size_t backlog) {
   bind(socket, socket.local);
   socket.state = IpSocket::kListening;
@@ -122,23 +149,26 @@ void Network::send_timeouts(const IpSocket& socket) {
                              tcp(TCP_USER_TIMEOUT)});
 }
 
-// The copy has the size that FIONREAD must report.
-void Network::show_first(const IpSocket& socket) {
-  const std::string& bytes = socket.queue.front().bytes;
-  socket.end.send(bytes.empty() ? "." : bytes);
+void Network::add_token(IpSocket& socket) {
+  if (socket.tokens < kTokensMax) socket.tokens += socket.end.send(".");
   wake();
+}
+
+void Network::drop_tokens(IpSocket& socket, int theirs) {
+  const std::size_t kept =
+      std::min<std::size_t>(socket.tokens, socket.queue.empty() && socket.error == 0 ? 0 : 1);
+  discard_bytes(theirs, static_cast<int>(std::exchange(socket.tokens, kept) - kept));
 }
 
 void Network::enqueue(IpSocket& socket, Arrival arrival) {
   socket.queue.push_back(std::move(arrival));
-  if (socket.queue.size() == 1) show_first(socket);
+  add_token(socket);
   if (socket.state == IpSocket::kListening) announce(socket);
 }
 
 void Network::dequeue(IpSocket& socket, int theirs) {
-  discard_bytes(theirs, unread_bytes(theirs));
   socket.queue.pop_front();
-  if (!socket.queue.empty()) show_first(socket);
+  drop_tokens(socket, theirs);
   if (socket.state == IpSocket::kListening) announce(socket);
 }
 
@@ -184,14 +214,18 @@ void Network::on(const socket_note::Datagram& datagram) {
     if (socket->queue.size() < kDatagramsMax) enqueue(*socket, {from, datagram.bytes});
   } else if (socket != nullptr && socket->peer == from) {
     socket->error = ECONNREFUSED;
-    if (socket->queue.empty()) socket->end.send(".");  // ends a poll
-    wake();
+    add_token(*socket);
   }
 }
 
 void Network::on(IpSocket& socket, const socket_note::Connected&) {
   socket.state = IpSocket::kConnected;
   on(socket, socket_note::Taken{socket.id, 0});
+}
+
+void Network::on(IpSocket& socket, const socket_note::Acknowledged& acknowledged) {
+  PLUMB_ASSERT(acknowledged.total <= socket.written, "acknowledged before it was written");
+  socket.acknowledged = acknowledged.total;
 }
 
 void Network::on(IpSocket& socket, const socket_note::Taken& taken) {
@@ -224,13 +258,19 @@ void Network::flush(IpSocket& socket) {
     socket.inbox.erase(0, count);
     send(socket_note::Taken{socket.id, count});
   }
-  if (socket.inbox.empty() && socket.peer_has_finished)
-    socket.has_finished ? retire(socket) : socket.end.finish();
   wake();
+  if (!socket.inbox.empty() || !socket.peer_has_finished) return;
+  if (!socket.has_finished) return socket.end.finish();
+  begin_time_wait(socket);
+  retire(socket);
 }
 
 void Network::finish(IpSocket& socket) {
-  if (!std::exchange(socket.has_finished, true)) send(socket_note::Finish{socket.id});
+  if (!std::exchange(socket.has_finished, true)) {
+    ++socket.written;
+    socket.has_finished_first = !socket.peer_has_finished;
+    send(socket_note::Finish{socket.id});
+  }
   socket.end.unplug();
   flush(socket);
 }
@@ -247,6 +287,7 @@ void Network::retire(IpSocket& socket, int error) {
   if (socket.end.descriptor() >= 0) std::string().swap(socket.inbox);
   error == 0 ? socket.end.close() : socket.end.reset();
   socket.error = error;
+  socket.has_failed = error != 0;
   socket.state = IpSocket::kOver;
   active_.erase(socket.id);
   wake();
@@ -259,6 +300,11 @@ void Network::on_close(IpSocket& socket, bool has_unread) {
   socket.is_closed = true;
   socket.end.close();
   finish(socket);
+}
+
+void Network::close_all() {
+  poll();
+  for (const auto& [id, socket] : active_) begin_time_wait(*socket);
 }
 
 void Network::poll() {

@@ -41,20 +41,30 @@ struct IpSocket {
   std::map<std::pair<int, int>, int> options;  // by level and name
   linger lingers{};
   int error = 0;  // that the program has not yet seen
-  // The program's socket is readable while this has an entry: it holds a copy of the first.
   std::list<Arrival> queue;
+  std::size_t tokens = 0;  // bytes in the program's socket, which make it readable
   std::size_t backlog = 0;
 
   // Of a connection.
   bool is_connect_pending = false;  // no connect() has returned its outcome yet
   std::string inbox;                // what the kernel has no room for
   std::size_t unsent = 0;           // bytes in the simulator's buffer
+  std::uint64_t written = 0;        // the end of the stream counts as one byte, as in TCP
+  std::uint64_t acknowledged = 0;   // of those, by the peer
   bool has_finished = false;        // it writes no more
   bool peer_has_finished = false;
+  bool has_finished_first = false;
   bool is_closed = false;
+  bool has_failed = false;
 };
 
 // The IP sockets of one host, and what the simulator's notes do to them.
+//
+// Invariants:
+// - A socket with a queue has a token if the queue has an entry or an error is unread. Each arrival
+//   adds a token and no removal does, so EPOLLET reports what Linux does.
+// - A socket is in `active_` until its state is kOver. Only these hold a port or take notes.
+// - acknowledged <= written.
 class Network {
  public:
   explicit Network(Host& host) : host_(host) { listener_.listen(); }
@@ -68,6 +78,7 @@ class Network {
 
   // These throw CallError. Port 0 stands for a free one.
   void bind(IpSocket& socket, Endpoint local);
+  void check_time_waits(const IpSocket& socket, Endpoint local) const;
   void listen(IpSocket& socket, std::size_t backlog);
   // Binds the socket if it has no port, and returns the source and the destination of its packets.
   std::pair<Endpoint, Endpoint> route(IpSocket& socket, Endpoint to);
@@ -82,12 +93,16 @@ class Network {
   void send_timeouts(const IpSocket& socket);
   void enqueue(IpSocket& socket, Arrival arrival);
   void dequeue(IpSocket& socket, int theirs);
+  // After the program has taken an entry or an error.
+  static void drop_tokens(IpSocket& socket, int theirs);
   void finish(IpSocket& socket);
   void abort(IpSocket& socket, int error = 0);
 
   void take(const Note& note);
   // Finds the sockets that the program has closed, or has made room in.
   void poll();
+  // After the kill of all processes.
+  void close_all();
 
  private:
   IpSocket& add(std::uint64_t id, int family, int type);
@@ -100,13 +115,15 @@ class Network {
     if (active_.contains(note.socket)) on(*active_.at(note.socket), note);
   }
   void on(IpSocket& socket, const socket_note::Connected& connected);
+  void on(IpSocket& socket, const socket_note::Acknowledged& acknowledged);
   void on(IpSocket& socket, const socket_note::Taken& taken);
   void on(IpSocket& socket, const socket_note::Payload& payload);
   void on(IpSocket& socket, const socket_note::Finish& finish);
   void on(IpSocket& socket, const socket_note::Failed& failed);
   void on_close(IpSocket& socket, bool has_unread);
   void flush(IpSocket& socket);
-  void show_first(const IpSocket& socket);
+  void add_token(IpSocket& socket);
+  void begin_time_wait(const IpSocket& socket);
   void announce(const IpSocket& listener);
   void retire(IpSocket& socket, int error = 0);
   void wake() { host_.program.scheduler.wake({Event::kFiles}); }

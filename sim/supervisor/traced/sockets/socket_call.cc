@@ -41,8 +41,9 @@ int SocketCall::take_error() const {
   int ignored = 0;
   socklen_t size = sizeof ignored;
   ::getsockopt(theirs, SOL_SOCKET, SO_ERROR, &ignored, &size);
-  if (!socket.is_tcp() && socket.queue.empty()) discard_bytes(theirs, unread_bytes(theirs));
-  return std::exchange(socket.error, 0);
+  const int error = std::exchange(socket.error, 0);
+  Network::drop_tokens(socket, theirs);
+  return error;
 }
 
 void SocketCall::fail_if_error() const {

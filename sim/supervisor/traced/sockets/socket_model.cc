@@ -34,7 +34,25 @@ void bind(const SocketCall& call) {
   if (call.socket.family == AF_NETLINK) return;
   const Endpoint local = call.load_address(call.args[1], call.args[2]);
   fail_unless(call.socket.local.port == 0, EINVAL);
+  call.network.poll();
+  call.network.check_time_waits(call.socket, local);
   call.network.bind(call.socket, local);
+}
+
+// Answers SIOCOUTQ and SIOCINQ, except for the bytes of a stream, which the kernel counts.
+bool count_queued(const SocketCall& call) {
+  const IpSocket& socket = call.socket;
+  const int request = call.int_arg(1);
+  if (request != TIOCOUTQ && request != FIONREAD) return false;
+  fail_unless(socket.state != IpSocket::kListening, EINVAL);
+  if (request == FIONREAD && socket.is_tcp()) return false;
+  Word count = 0;
+  if (request == FIONREAD && !socket.queue.empty()) count = socket.queue.front().bytes.size();
+  // A socket that has ended in good order gets no more acknowledgements, and lacks none.
+  if (request == TIOCOUTQ && (socket.state != IpSocket::kOver || socket.has_failed))
+    count = socket.written - socket.acknowledged;
+  call.thread.store(call.args[2], static_cast<int>(count));
+  return true;
 }
 
 bool handle_ip_call(const SocketCall& call) {
@@ -50,9 +68,7 @@ bool handle_ip_call(const SocketCall& call) {
       call.store_address(socket.peer, call.args[1], call.args[2]);
       break;
     case SYS_ioctl:
-      if (call.int_arg(1) != TIOCOUTQ) return false;
-      call.thread.store(call.args[2],
-                        socket.end.is_plugged() ? static_cast<int>(socket.unsent) : 0);
+      if (!count_queued(call)) return false;
       break;
     default:
       if (socket.is_tcp() ? handle_tcp_call(call) : handle_datagram_call(call)) return true;
@@ -80,6 +96,7 @@ class SocketModel : public Model {
   }
   void take(const Note& note) override { network_.take(note); }
   void settle() override { network_.poll(); }
+  void after_kill() override { network_.close_all(); }
 
  private:
   bool create(Thread& thread, const Call& call) {

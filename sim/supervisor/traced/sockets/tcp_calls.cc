@@ -159,6 +159,7 @@ Word pass_on(const SocketCall& call, std::string bytes) {
   if (size == 0) return 0;
   call.network.send(socket_note::Payload{socket.id, std::move(bytes)});
   socket.unsent += size;
+  socket.written += size;
   if (socket.unsent >= kSocketBuffer) socket.end.plug(call.borrow());
   return size;
 }

@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <poll.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -72,4 +73,18 @@ inline int events_after(int socket, short event) {
   one.events = POLLIN | POLLOUT | POLLRDHUP;
   poll(&one, 1, 0);
   return one.revents;
+}
+
+inline int watch_edges(int socket, unsigned events = EPOLLIN) {
+  const int poller = epoll_create1(0);
+  epoll_event event{events | EPOLLET, {}};
+  epoll_ctl(poller, EPOLL_CTL_ADD, socket, &event);
+  return poller;
+}
+
+// Returns the events, or 0 after the timeout.
+inline unsigned next_edge(int poller, int timeout_ms = -1) {
+  epoll_event event{};
+  epoll_wait(poller, &event, 1, timeout_ms);
+  return event.events;
 }

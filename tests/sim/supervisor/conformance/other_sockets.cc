@@ -42,6 +42,20 @@ HOST_CASE(udp_keeps_boundaries) {
   show(bytes, read(ends[1], bytes, 9));
 }
 
+HOST_CASE(udp_has_an_edge_for_each_arrival) {
+  open_datagram_pair();
+  const int poller = watch_edges(ends[0]);
+  for (const int size : {3, 0, 5}) {
+    write(ends[1], bytes, size);
+    SHOW(next_edge(poller, 5000));
+  }
+  for (int i = 0, unread = 0; i < 4; ++i) {
+    SHOW(ioctl(ends[0], FIONREAD, &unread) + unread);
+    SHOW(recv(ends[0], bytes, 9, MSG_DONTWAIT));
+    SHOW(next_edge(poller, 5));
+  }
+}
+
 HOST_CASE(udp_in_batches) {
   open_datagram_pair();
   iovec piece{bytes, 4};

@@ -271,6 +271,63 @@ HOST_CASE(tcp_edges) {
   }
 }
 
+HOST_CASE(tcp_listener_has_an_edge_for_each_arrival) {
+  open_listener();
+  const int poller = watch_edges(listener);
+  for (int i = 0; i < 3; ++i) {
+    call_listener();
+    SHOW(next_edge(poller, 5000));
+  }
+  for (int i = 0; i < 3; ++i) {
+    SHOW(events_after(listener, POLLIN) & POLLIN);
+    accept_one();
+    SHOW(next_edge(poller, 5));
+  }
+}
+
+HOST_CASE(tcp_user_timeout_with_a_peer_that_does_not_read) {
+  open_connection();
+  set_option(client, SOL_TCP, TCP_USER_TIMEOUT, 300);
+  while (write(client, bytes, sizeof bytes) > 0) continue;
+  show("write", -1);
+}
+
+HOST_CASE(tcp_output_queue) {
+  open_connection();
+  int queued = 0;
+  write(client, "abc", 3);
+  shutdown(client, SHUT_WR);
+  do nap(), ioctl(client, TIOCOUTQ, &queued);
+  while (queued != 0);
+  SHOW(recv(server, bytes, 9, MSG_DONTWAIT));
+  while (send(server, bytes, sizeof bytes, MSG_DONTWAIT) > 0) nap();
+  SHOW(ioctl(server, TIOCOUTQ, &queued) + (queued > 0));
+}
+
+HOST_CASE(tcp_port_stays_in_use_where_the_connection_was_closed_first) {
+  for (const int reuses : {0, 1}) {
+    for (const bool is_server_first : {false, true}) {
+      set_option(listener = tcp(), SOL_SOCKET, SO_REUSEADDR, reuses);
+      bind_to(listener, name_at("127.0.0.1"));
+      listen(listener, 1);
+      call_listener();
+      const SocketName name = name_of(accept_one());
+      close(listener);
+      const int first = is_server_first ? server : client;
+      const int second = is_server_first ? client : server;
+      shutdown(first, SHUT_WR);
+      events_after(second, POLLRDHUP);
+      shutdown(second, SHUT_WR);
+      for (const int end : {first, second}) {
+        while ((option_of(end, SOL_TCP, TCP_INFO) & 0xff) != TCP_CLOSE) nap();
+        close(end);
+      }
+      set_option(listener = tcp(), SOL_SOCKET, SO_REUSEADDR, 1);
+      SHOW(bind_to(listener, name));
+    }
+  }
+}
+
 HOST_CASE(tcp_sendfile) {
   open_connection();
   const pid_t writer = in_child([] {

@@ -1,0 +1,27 @@
+#pragma once
+
+#include "nodes/base/unique_function.h"
+#include "nodes/world/world.h"
+
+namespace plumbline::sim {
+
+// The time in which a machine has power. Its node may be killed and started many times in it.
+struct Boot {
+  Incarnation first_start;  // of the node, which thereby names the boot
+  // Each start gives the node's clock another origin. A time of that clock plus this offset is a
+  // time of the machine's monotonic clock, which keeps its origin for the whole boot.
+  Duration clock_offset;
+};
+
+// The Tasks of each simulated node. They add what a program of Linux can observe of kills and
+// pauses, and what our own nodes must not rely on.
+class OperatingSystem : public Tasks {
+ public:
+  static OperatingSystem& of(World& world) { return dynamic_cast<OperatingSystem&>(world.tasks); }
+
+  virtual Boot boot() const = 0;
+  // The handler runs in an event of the node when a pause has ended.
+  virtual void set_resume_handler(UniqueFunction<void()> handler) = 0;
+};
+
+}  // namespace plumbline::sim

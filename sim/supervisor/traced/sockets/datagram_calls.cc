@@ -12,12 +12,14 @@ namespace plumbline::programs::supervisor {
 namespace {
 
 constexpr Word kDatagramMax = 65'507;
+constexpr Word kDatagramMaxOfIp6 = 65'527;
 
 void set_peer(const SocketCall& call) {
   IpSocket& socket = call.socket;
   const auto family = call.thread.load<sa_family_t>(call.args[1]);
   if (family == AF_UNSPEC) {
     socket.peer = {};
+    if (std::exchange(socket.chose_port, false)) socket.local.port = 0;
     if (socket.chose_source) socket.local.ip = socket.family == AF_INET ? kAnyIp4 : kAnyIp;
   } else if (family != AF_NETLINK) {
     socket.chose_source |= is_wildcard(socket.local.ip);
@@ -47,15 +49,18 @@ Word send_datagram(const SocketCall& call) {
   const Transfer transfer = transfer_of(call.program, call.thread, call, true);
   if (transfer.flags.value_or(0) & MSG_MORE)
     throw refused("send with MSG_MORE for UDP", "use sendmsg");
-  fail_unless(size_of(transfer) <= kDatagramMax, EMSGSIZE);
+  fail_unless((transfer.flags.value_or(0) & MSG_OOB) == 0, EOPNOTSUPP);
+  fail_unless(size_of(transfer) <= kDatagramMaxOfIp6, EMSGSIZE);
   fail_unless(!socket.has_finished, EPIPE);
   call.fail_if_error();
-  const std::string bytes = gather(call.thread, transfer, 0, kDatagramMax);
+  const std::string bytes = gather(call.thread, transfer, 0, kDatagramMaxOfIp6);
   if (socket.family == AF_NETLINK) {
     for (std::string& part : answer_netlink(call.program, bytes, socket.local.port, network.ip()))
       network.enqueue(socket, {{}, std::move(part)});
   } else {
     const auto [from, to] = network.route(socket, destination_of(call));
+    fail_unless(to.port != 0, EINVAL);
+    fail_unless(is_ip6(to.ip) || bytes.size() <= kDatagramMax, EMSGSIZE);
     if (to.ip == kSubnet + 255) throw refused("send to a broadcast address", "list the peers");
     network.send_datagram({from, to, bytes});
   }
@@ -97,16 +102,30 @@ void receive_datagram(const SocketCall& call, Word flags) {
   const bool is_many = call.number == SYS_recvmmsg;
   if (is_many && (flags & (MSG_WAITFORONE | MSG_DONTWAIT)) == 0 && call.borrow().blocks())
     throw refused("recvmmsg to wait for several datagrams", "add MSG_WAITFORONE");
-  fail_unless((flags & MSG_ERRQUEUE) == 0, EAGAIN);
+  if (flags & MSG_ERRQUEUE) {
+    fail_unless(
+        call.socket.wants_errors_from(kLoopback4) || call.socket.wants_errors_from(kLoopback6),
+        EAGAIN);
+    return fail_and_log(call.program, call.thread, EAGAIN,
+                        refused("recv with MSG_ERRQUEUE", "that queue is always empty"));
+  }
   call.fail_if_error();
+  // After a shutdown, only a call that would wait returns 0.
+  if (call.socket.queue.empty() && call.socket.peer_has_finished)
+    fail_unless((flags & MSG_DONTWAIT) == 0 && call.borrow().blocks(), EAGAIN);
   if (call.socket.queue.empty()) return call.wait_to_read(flags);
   call.complete(is_many ? transfer_many(call, SYS_recvmsg) : take_datagram(call));
 }
 
 // It ends the waits of other threads even where it fails.
 void stop_datagrams(const SocketCall& call) {
-  if (call.int_arg(1) != SHUT_RD) call.socket.has_finished = true;
-  if (call.int_arg(1) != SHUT_WR) call.socket.end.finish();
+  const int how = call.int_arg(1);
+  fail_unless(how == SHUT_RD || how == SHUT_WR || how == SHUT_RDWR, EINVAL);
+  if (how != SHUT_RD) call.socket.has_finished = true;
+  if (how != SHUT_WR) {
+    call.socket.peer_has_finished = true;
+    call.socket.end.finish();
+  }
   call.program.scheduler.wake({Event::kFiles});
   call.thread.answer(call.socket.peer == Endpoint{} ? -ENOTCONN : 0);
 }

@@ -27,7 +27,7 @@ struct Option {
   int max = 0;
 };
 
-constexpr int kBufferMax = 212'992;  // net.core.rmem_max and wmem_max
+constexpr int kBufferMax = 212'992;  // net.core.rmem_max and wmem_max, and the default for UDP
 
 // Most only tune the speed. They read back, and have no other effect.
 const std::map<Name, Option> kOptions = {{{SOL_SOCKET, SO_REUSEADDR}, {}},
@@ -72,6 +72,7 @@ bool set_option(const SocketCall& call, Name name) {
     return true;
   }
   if (!kOptions.contains(name)) return false;
+  fail_unless(name != Name{SOL_IPV6, IPV6_V6ONLY} || socket.local.port == 0, EINVAL);
   const auto [initial, min, max] = kOptions.at(name);
   const bool is_byte = name.first == SOL_IP && call.int_arg(4) == 1;
   fail_unless(is_byte || call.int_arg(4) >= int{sizeof(int)}, EINVAL);
@@ -94,6 +95,10 @@ tcp_info info_of(const IpSocket& socket) {
   if (socket.state == IpSocket::kConnected && socket.peer_has_finished)
     info.tcpi_state = TCP_CLOSE_WAIT;
   info.tcpi_snd_mss = info.tcpi_rcv_mss = socket.option(SOL_TCP, TCP_MAXSEG);
+  if (socket.state == IpSocket::kListening) {
+    info.tcpi_unacked = socket.queue.size();
+    info.tcpi_sacked = socket.backlog;
+  }
   return info;
 }
 
@@ -105,6 +110,12 @@ std::optional<std::string> value_of(const SocketCall& call, Name name) {
   switch (name.second) {
     case SO_ERROR: return bytes_of(call.take_error());
     case SO_LINGER: return bytes_of(socket.lingers);
+    case SO_RCVTIMEO:
+    case SO_SNDTIMEO: {
+      const Socket& waits = socket_at(call.program, call.thread, call.int_arg(0));
+      const Nanos time = name.second == SO_RCVTIMEO ? waits.receive_timeout : waits.send_timeout;
+      return bytes_of(timeval{time / kSecond, time % kSecond / 1000});
+    }
     case SO_TYPE: return bytes_of(socket.type);
     case SO_DOMAIN: return bytes_of(socket.family);
     case SO_PROTOCOL:
@@ -131,13 +142,20 @@ bool get_option(const SocketCall& call, Name name) {
 
 int IpSocket::option(int level, int name) const {
   const auto found = options.find({level, name});
-  return found == options.end() ? kOptions.at({level, name}).initial : found->second;
+  if (found != options.end()) return found->second;
+  const bool is_buffer = level == SOL_SOCKET && (name == SO_RCVBUF || name == SO_SNDBUF);
+  return is_buffer && !is_tcp() ? kBufferMax : kOptions.at({level, name}).initial;
+}
+
+bool IpSocket::wants_errors_from(Ip ip) const {
+  return (is_ip6(ip) ? option(SOL_IPV6, IPV6_RECVERR) : option(SOL_IP, IP_RECVERR)) != 0;
 }
 
 bool handle_ip_option(const SocketCall& call) {
   const Name name{call.int_arg(1), call.int_arg(2)};
-  if (name == Name{SOL_SOCKET, SO_RCVTIMEO} || name == Name{SOL_SOCKET, SO_SNDTIMEO}) return false;
   const bool sets = call.number == SYS_setsockopt;
+  if (sets && (name == Name{SOL_SOCKET, SO_RCVTIMEO} || name == Name{SOL_SOCKET, SO_SNDTIMEO}))
+    return false;
   const int wrong_level = sets ? ENOPROTOOPT : EOPNOTSUPP;
   fail_unless(name.first != SOL_TCP || call.socket.is_tcp(), wrong_level);
   fail_unless(name.first != SOL_IPV6 || call.socket.family == AF_INET6, wrong_level);

@@ -15,8 +15,8 @@
 namespace plumbline::programs::supervisor {
 namespace {
 
-// About what Linux's default buffer holds of small datagrams.
-constexpr std::size_t kDatagramsMax = 256;
+// About what Linux counts for a datagram beside its bytes.
+constexpr std::size_t kDatagramOverhead = 832;
 // So many always fit into the program's socket. A removal leaves one, so only a program that has
 // ignored as many arrivals misses an edge.
 constexpr std::size_t kTokensMax = 128;
@@ -27,6 +27,12 @@ std::map<Ip, std::uint64_t> ports_tried;
 std::map<std::uint16_t, std::int64_t> client_at_port;
 
 bool is_full(const IpSocket& listener) { return listener.queue.size() > listener.backlog; }
+
+bool has_room(const IpSocket& socket, const std::string& datagram) {
+  std::size_t size = datagram.size() + kDatagramOverhead;
+  for (const Arrival& arrival : socket.queue) size += arrival.bytes.size() + kDatagramOverhead;
+  return socket.queue.empty() || std::cmp_less_equal(size, socket.option(SOL_SOCKET, SO_RCVBUF));
+}
 
 }  // namespace
 
@@ -74,6 +80,7 @@ void Network::bind(IpSocket& socket, Endpoint local) {
   fail_unless(is_wildcard(local.ip) || is_own(local.ip), EADDRNOTAVAIL);
   if (local.ip == kAnyIp && socket.option(SOL_IPV6, IPV6_V6ONLY)) local.ip = kAnyIp6;
   poll();
+  if (local.port == 0) socket.chose_port = true;
   for (int tries = 0; local.port == 0; ++tries) {
     fail_unless(tries <= UINT16_MAX, EADDRINUSE);
     const std::uint16_t port = ephemeral_port(ports_tried[ip()]++);
@@ -82,6 +89,13 @@ void Network::bind(IpSocket& socket, Endpoint local) {
   fail_unless(!is_in_use(socket, local, true), EADDRINUSE);
   socket.local = local;
   if (!host_.is_server()) client_at_port[local.port] = host_.node;
+}
+
+void Network::check_unique(const IpSocket& socket, Endpoint from, Endpoint to) const {
+  for (const auto& [id, other] : active_) {
+    fail_unless(other == &socket || !other->is_tcp() || other->local != from || other->peer != to,
+                EADDRNOTAVAIL);
+  }
 }
 
 void Network::check_time_waits(const IpSocket& socket, Endpoint local) const {
@@ -172,7 +186,7 @@ void Network::dequeue(IpSocket& socket, int theirs) {
   if (socket.state == IpSocket::kListening) announce(socket);
 }
 
-// The sockets with the most exact addresses share the senders.
+// The newest socket with the most exact addresses. With SO_REUSEPORT, all such share the senders.
 IpSocket* Network::receiver_of(int type, Endpoint from, Endpoint to) const {
   std::map<int, std::vector<IpSocket*>> by_exactness;
   for (const auto& [id, socket] : active_) {
@@ -183,6 +197,7 @@ IpSocket* Network::receiver_of(int type, Endpoint from, Endpoint to) const {
   }
   if (by_exactness.empty()) return nullptr;
   const std::vector<IpSocket*>& best = by_exactness.rbegin()->second;
+  if (!best.back()->option(SOL_SOCKET, SO_REUSEPORT)) return best.back();
   return best[from.port % best.size()];
 }
 
@@ -196,6 +211,7 @@ void Network::on(const socket_note::Accepted& accepted) {
   if (listener == nullptr) return send(socket_note::Abort{id});
   IpSocket& socket = add(id, listener->family, SOCK_STREAM);
   socket.state = IpSocket::kConnected;
+  socket.is_paired = true;
   socket.local = to;
   socket.peer = from;
   socket.options = listener->options;
@@ -211,8 +227,8 @@ void Network::on(const socket_note::Datagram& datagram) {
   if (!datagram.is_refusal) {
     if (socket == nullptr)
       return send_datagram({.from = datagram.to, .to = from, .is_refusal = true});
-    if (socket->queue.size() < kDatagramsMax) enqueue(*socket, {from, datagram.bytes});
-  } else if (socket != nullptr && socket->peer == from) {
+    if (has_room(*socket, datagram.bytes)) enqueue(*socket, {from, datagram.bytes});
+  } else if (socket != nullptr && (socket->peer == from || socket->wants_errors_from(from.ip))) {
     socket->error = ECONNREFUSED;
     add_token(*socket);
   }
@@ -235,7 +251,7 @@ void Network::on(IpSocket& socket, const socket_note::Taken& taken) {
 }
 
 void Network::on(IpSocket& socket, const socket_note::Payload& payload) {
-  if (socket.is_closed) return abort(socket);
+  if (socket.is_closed) return abort(socket, ECONNRESET);
   socket.inbox += payload.bytes;
   flush(socket);
 }

@@ -30,6 +30,7 @@ struct IpSocket {
   bool is_tcp() const { return type == SOCK_STREAM; }
   // In ip_options.cc, which has the defaults.
   int option(int level, int name) const;
+  bool wants_errors_from(Ip ip) const;  // by IP_RECVERR or IPV6_RECVERR
 
   std::uint64_t id = 0;
   int family = 0;
@@ -38,6 +39,7 @@ struct IpSocket {
   SocketEnd end;
   Endpoint local, peer;
   bool chose_source = false;                   // connect() did, and not bind()
+  bool chose_port = false;                     // the program has asked for any
   std::map<std::pair<int, int>, int> options;  // by level and name
   linger lingers{};
   int error = 0;  // that the program has not yet seen
@@ -47,12 +49,13 @@ struct IpSocket {
 
   // Of a connection.
   bool is_connect_pending = false;  // no connect() has returned its outcome yet
-  std::string inbox;                // what the kernel has no room for
-  std::size_t unsent = 0;           // bytes in the simulator's buffer
-  std::uint64_t written = 0;        // the end of the stream counts as one byte, as in TCP
-  std::uint64_t acknowledged = 0;   // of those, by the peer
-  bool has_finished = false;        // it writes no more
-  bool peer_has_finished = false;
+  bool is_paired = false;  // by accept() or a connect() that has succeeded; it stays so when over
+  std::string inbox;       // what the kernel has no room for
+  std::size_t unsent = 0;  // bytes in the simulator's buffer
+  std::uint64_t written = 0;       // the end of the stream counts as one byte, as in TCP
+  std::uint64_t acknowledged = 0;  // of those, by the peer
+  bool has_finished = false;       // it writes no more
+  bool peer_has_finished = false;  // for UDP: the program has shut down its reading
   bool has_finished_first = false;
   bool is_closed = false;
   bool has_failed = false;
@@ -78,6 +81,7 @@ class Network {
 
   // These throw CallError. Port 0 stands for a free one.
   void bind(IpSocket& socket, Endpoint local);
+  void check_unique(const IpSocket& socket, Endpoint from, Endpoint to) const;
   void check_time_waits(const IpSocket& socket, Endpoint local) const;
   void listen(IpSocket& socket, std::size_t backlog);
   // Binds the socket if it has no port, and returns the source and the destination of its packets.

@@ -33,7 +33,12 @@ bool has_model(int family, int type, int protocol) {
 void bind(const SocketCall& call) {
   if (call.socket.family == AF_NETLINK) return;
   const Endpoint local = call.load_address(call.args[1], call.args[2]);
+  if (call.socket.state == IpSocket::kOver && !call.socket.is_paired)
+    throw refused("bind for a socket that has ended", "use a new socket");
   fail_unless(call.socket.local.port == 0, EINVAL);
+  fail_unless(
+      is_ip6(local.ip) || local.ip == kForeignIp || !call.socket.option(SOL_IPV6, IPV6_V6ONLY),
+      EINVAL);
   call.network.poll();
   call.network.check_time_waits(call.socket, local);
   call.network.bind(call.socket, local);
@@ -70,6 +75,11 @@ bool handle_ip_call(const SocketCall& call) {
     case SYS_ioctl:
       if (!count_queued(call)) return false;
       break;
+    case SYS_read:
+    case SYS_readv:
+      // Unlike recv, these do not even look at the socket if they have no room.
+      if (size_of(transfer_of(call.program, call.thread, call, false)) == 0) break;
+      [[fallthrough]];
     default:
       if (socket.is_tcp() ? handle_tcp_call(call) : handle_datagram_call(call)) return true;
       fail_and_log(call.program, call.thread, ENOSYS,

@@ -11,12 +11,16 @@
 namespace plumbline::programs::supervisor {
 namespace {
 
+// Linux lowers a larger backlog to net.core.somaxconn.
+constexpr unsigned kBacklogMax = 4096;
+
 void listen(const SocketCall& call) {
   IpSocket& socket = call.socket;
   if (socket.state == IpSocket::kOver)
     throw refused("listen for a socket that has ended", "use a new socket");
   fail_unless(socket.state == IpSocket::kFresh || socket.state == IpSocket::kListening, EINVAL);
-  call.network.listen(socket, static_cast<unsigned>(call.args[1]));
+  call.network.listen(socket, std::min(static_cast<unsigned>(call.args[1]), kBacklogMax));
+  socket.end.plug(call.borrow());  // a listener is never writable
   call.thread.answer(0);
 }
 
@@ -42,6 +46,7 @@ void begin_connect(const SocketCall& call, const Borrowed& theirs) {
   fail_unless(socket.state == IpSocket::kFresh, EISCONN);
   socket.chose_source = socket.local.port == 0;
   const auto [from, to] = call.network.route(socket, call.load_address(call.args[1], call.args[2]));
+  call.network.check_unique(socket, from, to);
   socket.local = from;
   socket.peer = to;
   socket.state = IpSocket::kConnecting;
@@ -89,8 +94,10 @@ void connect(const SocketCall& call) {
   IpSocket& socket = call.socket;
   if (call.thread.load<sa_family_t>(call.args[1]) == AF_UNSPEC) {
     if (socket.state != IpSocket::kFresh) call.network.abort(socket, ECONNRESET);
+    socket.is_paired = false;
     return call.thread.answer(0);
   }
+  fail_unless(!socket.is_paired, EISCONN);
   const Borrowed theirs = call.borrow();
   const bool is_first = !socket.is_connect_pending;
   if (is_first && socket.state == IpSocket::kOver) return renew(call, theirs.blocks());
@@ -102,6 +109,7 @@ void connect(const SocketCall& call) {
   socket.is_connect_pending = false;
   call.fail_if_error();
   fail_unless(socket.state == IpSocket::kConnected, ECONNABORTED);
+  socket.is_paired = true;
   call.complete(0);
 }
 
@@ -122,7 +130,11 @@ void shutdown(const SocketCall& call) {
   call.thread.answer(0);
 }
 
+// A socket is so again once connect() has reported its failure.
 bool is_unconnected(const IpSocket& socket) {
+  if (socket.state == IpSocket::kOver)
+    return !socket.is_paired && !socket.is_connect_pending && socket.error == 0 &&
+           socket.has_failed;
   return socket.state == IpSocket::kFresh || socket.state == IpSocket::kListening;
 }
 
@@ -143,14 +155,17 @@ void receive(const SocketCall& call) {
   call.store_source({});
 }
 
+bool is_open(const IpSocket& socket) {
+  return socket.state == IpSocket::kConnected && !socket.has_finished;
+}
+
 // The number of bytes that the socket takes now. With 0, the kernel blocks or reports EPIPE.
 Word room_to_send(const SocketCall& call) {
   const IpSocket& socket = call.socket;
   const int error = call.take_error();
   fail_unless(error == 0 || error == EPIPE, error);
   fail_unless(!is_unconnected(socket), EPIPE);
-  const bool is_open = socket.state == IpSocket::kConnected && !socket.has_finished;
-  return is_open && !socket.end.is_plugged() ? kSocketBuffer - socket.unsent : 0;
+  return is_open(socket) && !socket.end.is_plugged() ? kSocketBuffer - socket.unsent : 0;
 }
 
 Word pass_on(const SocketCall& call, std::string bytes) {
@@ -173,7 +188,7 @@ void send(const SocketCall& call) {
   if (done > 0 && call.socket.state == IpSocket::kOver) return call.complete(done);
   const Word room = room_to_send(call);
   done += pass_on(call, gather(call.thread, transfer, done, room));
-  if (room > 0 && done == size_of(transfer)) return call.complete(done);
+  if (is_open(call.socket) && done == size_of(transfer)) return call.complete(done);
   if (room > 0) call.thread.poll_deadline.reset();
   call.wait_to_write(flags);
 }

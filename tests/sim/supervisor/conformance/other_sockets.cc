@@ -81,6 +81,64 @@ HOST_CASE(udp_shutdown_ends_a_wait) {
   SHOW(read(ends[0], bytes, 1));
 }
 
+HOST_CASE(udp_after_a_shutdown) {
+  open_datagram_pair();
+  SHOW(shutdown(ends[1], 7));
+  shutdown(ends[1], SHUT_RD);
+  SHOW(recv(ends[1], bytes, 1, MSG_DONTWAIT));
+  SHOW(recv(ends[1], bytes, 1, 0));
+}
+
+HOST_CASE(udp_with_odd_arguments) {
+  open_datagram_pair();
+  SocketName without_port = name_at("127.0.0.1");
+  SHOW(sendto(ends[1], "a", 1, 0, without_port.get(), without_port.size));
+  SHOW(send(ends[1], "a", 1, MSG_OOB));
+  SHOW(write(ends[1], bytes, 65'508));
+  write(ends[1], "a", 1);
+  events_after(ends[0], POLLIN);
+  SHOW(read(ends[0], bytes, 0));
+  SHOW(recv(ends[0], bytes, 9, MSG_DONTWAIT));
+  SHOW(dial(ends[1], SocketName{}) + port_of(ends[1]));
+}
+
+HOST_CASE(udp_drops_what_exceeds_the_buffer) {
+  open_datagram_pair();
+  set_option(ends[0], SOL_SOCKET, SO_RCVBUF, 50'000);
+  for (int i = 0; i < 9; ++i) write(ends[1], bytes, 30'000);
+  int count = 0;
+  events_after(ends[0], POLLIN);
+  while (recv(ends[0], bytes, 1, MSG_DONTWAIT) > 0) ++count;
+  SHOW(count > 0 && count < 9);
+}
+
+HOST_CASE(udp_reaches_the_newest_socket_of_a_port) {
+  for (int& end : ends)
+    set_option(end = socket(AF_INET, SOCK_DGRAM, 0), SOL_SOCKET, SO_REUSEADDR, 1);
+  bind_to(ends[0], name_at("127.0.0.1"));
+  SocketName name = name_of(ends[0]);
+  bind_to(ends[1], name);
+  for (int i = 0; i < 4; ++i) {
+    sendto(bound_socket(SOCK_DGRAM), "a", 1, 0, name.get(), name.size);
+    SHOW(read(ends[1], bytes, 1));
+  }
+}
+
+HOST_CASE(udp_refusal_without_a_connection) {
+  open_datagram_pair();
+  const int sender = bound_socket(SOCK_DGRAM);
+  set_option(sender, SOL_IP, IP_RECVERR, 1);
+  SocketName name = name_of(ends[1]);
+  sendto(sender, "a", 1, 0, name.get(), name.size);
+  SHOW(read(sender, bytes, 1));
+}
+
+HOST_REFUSED(udp_queue_of_errors, "MSG_ERRQUEUE") {
+  open_datagram_pair();
+  set_option(ends[0], SOL_IP, IP_RECVERR, 1);
+  SHOW(recv(ends[0], bytes, 1, MSG_ERRQUEUE));
+}
+
 HOST_REFUSED(udp_in_pieces, "MSG_MORE") {
   open_datagram_pair();
   SHOW(send(ends[1], "a", 1, MSG_MORE));

@@ -362,6 +362,66 @@ HOST_CASE(tcp_options) {
   SHOW(set_option(server, SOL_IPV6, IPV6_V6ONLY, 1));
 }
 
+HOST_CASE(tcp_listener_is_never_writable) {
+  open_listener(5);
+  call_listener();
+  SHOW(events_after(listener, POLLIN));
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  getsockopt(listener, SOL_TCP, TCP_INFO, &info, &size);
+  SHOW(10 * info.tcpi_unacked + info.tcpi_sacked);
+  SHOW(ioctl(listener, FIONREAD, bytes));
+}
+
+HOST_CASE(tcp_connection_inherits_timeouts) {
+  open_listener();
+  set_option(listener, SOL_SOCKET, SO_RCVTIMEO, timeval{3, 0});
+  call_listener();
+  accept_one();
+  for (const int name : {SO_RCVTIMEO, SO_SNDTIMEO}) SHOW(option_of(server, SOL_SOCKET, name));
+}
+
+HOST_CASE(tcp_after_its_end) {
+  open_connection();
+  close_with_reset(server);
+  events_after(client, POLLERR);
+  SHOW(read(client, bytes, 0));
+  SHOW(read(client, bytes, 1));
+  SHOW(dial(client, name_of(listener)));
+  listener = bound_socket(SOCK_STREAM);
+  SHOW(call_listener());
+  SHOW(read(client, bytes, 1));
+}
+
+HOST_CASE(tcp_bytes_for_a_socket_that_is_shut_down) {
+  open_connection();
+  shutdown(client, SHUT_RDWR);
+  events_after(server, POLLRDHUP);
+  write(server, "a", 1);
+  SHOW(events_after(server, POLLERR));
+  SHOW(read(client, bytes, 1));
+}
+
+HOST_CASE(tcp_empty_write_needs_no_room) {
+  open_connection();
+  while (send(client, bytes, sizeof bytes, MSG_DONTWAIT) > 0) continue;
+  SHOW(send(client, bytes, 0, MSG_DONTWAIT));
+}
+
+HOST_CASE(tcp_connects_two_addresses_only_once) {
+  open_listener();
+  for (int& end : ends) set_option(end = tcp(), SOL_SOCKET, SO_REUSEADDR, 1);
+  bind_to(ends[0], name_at("127.0.0.1"));
+  bind_to(ends[1], name_of(ends[0]));
+  for (const int end : ends) SHOW(dial(end, name_of(listener)));
+}
+
+HOST_REFUSED(tcp_bind_after_a_refusal, "bind for a socket that has ended") {
+  listener = bound_socket(SOCK_STREAM);
+  call_listener();
+  SHOW(bind_to(client, name_at("127.0.0.1")));
+}
+
 HOST_REFUSED(tcp_urgent_byte, "send with MSG_OOB") {
   open_connection();
   SHOW(send(client, "a", 1, MSG_OOB));

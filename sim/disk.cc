@@ -253,25 +253,29 @@ Status SimDisk::write(Yield& yield, Inode& file, std::uint64_t path, std::uint64
 }
 
 Status SimDisk::sync(Yield& yield, Inode& file, std::uint64_t path) {
+  if (machine_.runtime->ending()) return Errc::kCrashed;
+  return sync(yield, file, path, file.begin_sync(), [](const auto& write) { write(); });
+}
+
+Status SimDisk::sync(Yield& yield, Inode& file, std::uint64_t path, const Inode::SyncPoint& point,
+                     const Store& store) {
   const Subject subject{Call::kSync, file.key(), 0};
   const Key key = key_of(subject);
-  if (machine_.runtime->ending()) return Errc::kCrashed;
-  const bool lying = machine_.disk_faults.lying_sync;
-  const auto point = std::make_shared<Inode::SyncPoint>(file.begin_sync());
-  const bool alive = begin(yield, subject, key, 1, [&file, point, lying](std::uint64_t) {
-    if (!lying) file.finish_sync(*point);
-  });
-  if (!alive) return Errc::kCrashed;
+  const auto finish = [&, lying = machine_.disk_faults.lying_sync](std::uint64_t) {
+    if (!lying) store([&] { file.finish_sync(point); });
+  };
+  if (!begin(yield, subject, key, 1, finish)) return Errc::kCrashed;
   if (engine_.random.chance(key.of("disk.sync_error"), machine_.disk_faults.sync_error_ppm) ||
       fails_here(key, "sync", path)) {
-    file.fail_sync(*point, [&](std::uint64_t sector) {
+    const auto survives = [&](std::uint64_t sector) {
       return engine_.random.below(key.of("disk.sync_survives").with(sector), 2) != 0;
-    });
+    };
+    store([&] { file.fail_sync(point, survives); });
     tell(disk_records::kSyncFailed, path);
     return Errc::kIo;
   }
-  if (!lying) file.finish_sync(*point);
-  tell(disk_records::kSync, path, point->size);
+  finish(1);
+  tell(disk_records::kSync, path, point.size);
   return {};
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -86,6 +87,10 @@ class SimDisk final : public Disk {
   Result<std::size_t> read(Yield& yield, Inode& file, std::uint64_t path, std::uint64_t offset,
                            std::span<char> into);
   Status sync(Yield& yield, Inode& file, std::uint64_t path);
+  // Calls `store` with the function that writes the point's bytes, unless the disk lies.
+  using Store = std::function<void(const std::function<void()>& write)>;
+  Status sync(Yield& yield, Inode& file, std::uint64_t path, const Inode::SyncPoint& point,
+              const Store& store);
   Status resize(Yield& yield, Inode& file, std::uint64_t path, std::uint64_t size, bool shrink);
 
   // disk_damage.cc: damage that was planned, for the first call that it can strike.
@@ -106,6 +111,10 @@ class SimDisk final : public Disk {
 
 // The power of `machine` goes: unsynced bytes and names survive in part, by keyed decisions.
 void lose_power(Engine& engine, Machine& machine);
+
+// The node's process has ended. What failed syncs have left in the cache stays there or not, by a
+// keyed decision.
+void evict_by_chance(Engine& engine, Machine& machine);
 
 // One bit of a durable sector in the area is flipped. False when nothing is there.
 bool rot_disk(Engine& engine, Machine& machine, const Key& which, const Area& where);

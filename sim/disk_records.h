@@ -22,6 +22,8 @@ inline constexpr trace::Kind kReadFailed{"disk.read_failed",
 inline constexpr trace::Kind kWriteFailed{
     "disk.write_failed", "a write to {a:name} at offset {b} fails after {c} of {d} bytes"};
 inline constexpr trace::Kind kSyncFailed{"disk.sync_failed", "a sync of {a:name} fails"};
+inline constexpr trace::Kind kEvicted{
+    "disk.evicted", "the pages of {a:name} whose sync has failed leave the page cache"};
 inline constexpr trace::Kind kCallFailed{"disk.call_failed", "{b:name} of {a:name} fails"};
 inline constexpr trace::Kind kFull{"disk.full", "no space for {a:name}"};
 inline constexpr trace::Kind kCrashedInside{"disk.crashed_inside",

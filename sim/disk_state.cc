@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "sim/journal.h"
 
 namespace plumbline::sim {
 
@@ -13,6 +14,7 @@ std::string_view DiskState::parent_of(std::string_view path) {
 }
 
 std::uint64_t DiskState::reserved() const {
+  if (journal_ != nullptr) return journal_->used_bytes;
   std::uint64_t total = 0;
   for (const auto& file : files()) total += file->reserved();
   return total;
@@ -38,6 +40,14 @@ Status DiskState::may_add(std::string_view path) const {
   }
   if (!is_directory(parent_of(path))) return Error{Errc::kNotFound, std::string(parent_of(path))};
   return {};
+}
+
+Journal& DiskState::use_journal(FileSystemRules rules) {
+  if (journal_ == nullptr) journal_ = std::make_shared<Journal>(rules);
+  // A disk may have been prepared under other rules.
+  if (journal_->rules != rules) journal_->write_back(*this, /*is_everything=*/true);
+  journal_->rules = rules;
+  return *journal_;
 }
 
 std::shared_ptr<Inode> DiskState::make_inode(std::string_view path) {
@@ -133,15 +143,63 @@ void DiskState::change(NameChange change) {
   pending_.push_back(std::move(change));
 }
 
+static bool moves_directory(const NameChange& change) {
+  return !change.removed.empty() && !change.added.empty() &&
+         (change.meaning.is_directory() || (change.exchanged && change.exchanged->is_directory()));
+}
+
+// The path that a name inside a moved directory has after the move, or had before it.
+static std::string moved(std::string path, const NameChange& move, bool is_undone = false) {
+  const auto is_inside = [&](const std::string& directory) {
+    return path.starts_with(directory) && path[directory.size()] == '/';
+  };
+  const std::string& from = is_undone ? move.added : move.removed;
+  const std::string& to = is_undone ? move.removed : move.added;
+  if (is_inside(from)) return path.replace(0, from.size(), to);
+  return move.exchanged && is_inside(to) ? path.replace(0, to.size(), from) : path;
+}
+
+static void follow(NameChange& change, const NameChange& move, bool is_undone = false) {
+  change.removed = moved(std::move(change.removed), move, is_undone);
+  change.added = moved(std::move(change.added), move, is_undone);
+}
+
 void DiskState::apply(Names& names, const NameChange& change) {
   if (!change.removed.empty()) names.erase(change.removed);
   if (!change.added.empty()) names.insert_or_assign(change.added, change.meaning);
-  if (change.removed.empty() || change.added.empty() || !change.meaning.is_directory()) return;
-  const std::string inside = change.removed + "/";
-  for (auto at = names.lower_bound(inside); at != names.end() && at->first.starts_with(inside);
-       at = names.erase(at)) {
-    names.insert_or_assign(change.added + "/" + at->first.substr(inside.size()), at->second);
+  if (change.exchanged) names.insert_or_assign(change.removed, *change.exchanged);
+  if (!moves_directory(change)) return;
+  Names inner;
+  for (const std::string& inside : {change.removed + "/", change.added + "/"}) {
+    for (auto at = names.lower_bound(inside); at != names.end() && at->first.starts_with(inside);
+         at = names.erase(at)) {
+      inner.emplace(moved(at->first, change), at->second);
+    }
   }
+  names.merge(inner);
+}
+
+std::vector<NameChange> DiskState::pending_with_present_paths() const {
+  std::vector<NameChange> changes;
+  for (const NameChange& change : pending_) {
+    for (std::size_t i = 0; moves_directory(change) && i < changes.size(); ++i)
+      follow(changes[i], change);
+    changes.push_back(change);
+  }
+  return changes;
+}
+
+// Makes one change durable before the earlier ones. If it passes the move of a directory, or is such
+// a move, the paths inside that directory follow.
+void DiskState::apply_early(std::size_t index) {
+  NameChange change = std::move(pending_[index]);
+  pending_.erase(pending_.begin() + static_cast<std::ptrdiff_t>(index));
+  while (index-- > 0) {
+    NameChange& earlier = pending_[index];
+    if (moves_directory(earlier)) follow(change, earlier, /*is_undone=*/true);
+    if (moves_directory(change)) follow(earlier, change);
+  }
+  apply(durable_names_, change);
 }
 
 static bool lies_in(std::string_view path, std::string_view directory) {
@@ -159,20 +217,24 @@ void DiskState::sync_directory(std::string_view path, std::uint64_t up_to) {
       return lies_in(change.removed, directory) || lies_in(change.added, directory);
     });
   };
+  const std::vector<NameChange> changes = pending_with_present_paths();
   for (std::size_t known = 0; known != directories.size();) {
     known = directories.size();
-    for (const NameChange& change : pending_) {
+    for (const NameChange& change : changes) {
       const bool is_rename = !change.removed.empty() && !change.added.empty();
       if (!is_rename || change.number > up_to || !touches(change)) continue;
       directories.emplace(parent_of(change.removed));
       directories.emplace(parent_of(change.added));
     }
   }
-  std::erase_if(pending_, [&](const NameChange& change) {
-    const bool is_synced = change.number <= up_to && touches(change);
-    if (is_synced) apply(durable_names_, change);
-    return is_synced;
-  });
+  std::size_t index = 0;
+  for (const NameChange& change : changes) {
+    if (change.number <= up_to && touches(change)) {
+      apply_early(index);
+    } else {
+      ++index;
+    }
+  }
 }
 
 void DiskState::sync_all_names() {
@@ -188,6 +250,7 @@ std::vector<std::shared_ptr<Inode>> DiskState::files() const {
   for (const auto& [path, name] : durable_names_) add(name);
   for (const NameChange& change : pending_) {
     if (!change.added.empty()) add(change.meaning);
+    if (change.exchanged) add(*change.exchanged);
   }
   std::vector<std::shared_ptr<Inode>> files;
   for (auto& [id, file] : found) files.push_back(std::move(file));
@@ -238,7 +301,11 @@ DiskState DiskState::copy() const {
   DiskState other = *this;
   for (auto& [path, name] : other.names_) detach(name);
   for (auto& [path, name] : other.durable_names_) detach(name);
-  for (NameChange& change : other.pending_) detach(change.meaning);
+  for (NameChange& change : other.pending_) {
+    detach(change.meaning);
+    if (change.exchanged) detach(*change.exchanged);
+  }
+  if (journal_ != nullptr) other.journal_ = journal_->copy(detach);
   other.evict_lost();
   return other;
 }

@@ -10,10 +10,12 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/bytes.h"
 #include "nodes/base/result.h"
+#include "sim/settings.h"
 
 namespace plumbline::sim {
 
@@ -40,7 +42,24 @@ struct SectorFate {
 // it was last made durable. Lost: a failed sync forgot it; the cache has bytes that will never be
 // written back.
 class Inode {
+  // What a dirty sector held before it was overwritten. A power loss may leave it.
+  struct Version {
+    std::uint64_t sector;
+    Sector bytes;
+    bool is_before_cut;  // the file has since been cut off within this page
+  };
+  struct Slot {
+    std::shared_ptr<Page> cached;  // null reads as zeros
+    std::shared_ptr<Page> durable;
+    std::uint8_t dirty = 0;  // a bit for each sector
+    std::uint8_t lost = 0;
+    std::uint64_t first_sync = 0;  // a sync with a lower number has older bytes than `durable`
+    std::vector<Version> overwritten = {};  // oldest first
+  };
+
  public:
+  using Pages = std::map<std::uint64_t, Slot>;  // by number
+
   Inode(std::uint64_t id, std::uint64_t key) : id_(id), key_(key) {}
 
   // Order of creation on this disk, for ordering only; and what names it in decisions: its first
@@ -60,7 +79,17 @@ class Inode {
   void reserve(std::uint64_t size);
   // Like resize(), but a loss of power cannot undo it.
   void resize_durably(std::uint64_t size);
+  // Makes a resize durable: what it has cut off from the last page cannot return.
+  void resize_platter(std::uint64_t size);
   bool is_dirty() const;
+  // The least and the greatest size since the last sync.
+  std::pair<std::uint64_t, std::uint64_t> unsynced_sizes() const;
+
+  const Pages& pages() const { return slots_; }
+  // Exchanges all pages from `first` on for `pages`, in the cache and on the disk.
+  Pages replace_pages(std::uint64_t first, Pages pages = {});
+  // Writes zeros to [from, to). Its whole pages become holes.
+  void clear(std::uint64_t from, std::uint64_t to);
 
   // A sync in three parts: what it covers is fixed when it begins, and takes effect when it ends.
   struct SyncPoint {
@@ -74,20 +103,25 @@ class Inode {
     std::uint64_t number = 0;
   };
   SyncPoint begin_sync();
+  // Covers only the pages of [from, to), and the size that is needed to read them.
+  SyncPoint begin_sync(std::uint64_t from, std::uint64_t to);
   void finish_sync(const SyncPoint& point);
   // The sync failed: of what it covered, the sectors for which `survives` says so became durable,
   // and none is dirty any more.
   void fail_sync(const SyncPoint& point, const std::function<bool(std::uint64_t sector)>& survives);
 
-  // The process ended: what a failed sync forgot leaves the cache, so that the next one finds what
-  // the disk holds.
+  // What a failed sync forgot leaves the cache, so that the next read finds what the disk holds.
   void evict_lost();
+  bool has_lost() const;
 
   // The power goes: each dirty sector gets its fate, then the cache is what is durable. `keep_size`
   // decides about an unsynced change of the size.
   void lose_power(
       const std::function<SectorFate(std::uint64_t sector, std::uint32_t versions)>& fate,
       const std::function<bool()>& keep_size);
+  void lose_power(
+      const std::function<SectorFate(std::uint64_t sector, std::uint32_t versions)>& fate,
+      std::uint64_t size);
 
   // Past the cache, as the device itself might: what is durable changes, and what was clean shows
   // it. REQUIRES: within durable_size().
@@ -101,21 +135,16 @@ class Inode {
   void flip_durable_bit(std::uint64_t sector, std::uint32_t bit);
 
  private:
-  struct Slot {
-    std::shared_ptr<Page> cached;  // null reads as zeros
-    std::shared_ptr<Page> durable;
-    std::uint8_t dirty = 0;  // a bit for each sector
-    std::uint8_t lost = 0;
-  };
-
   Page& writable(std::shared_ptr<Page>& page);
-  void note_overwritten(std::uint64_t sector);
-  void note_before(std::uint64_t sector);
-  void make_durable(std::uint64_t page, std::uint8_t sectors,
-                    const std::shared_ptr<const Page>& content);
-  void settle(const SyncPoint::Covered& covered);
-  void apply(std::uint64_t sector, const SectorFate& fate);
-  void ensure_pages(std::uint64_t count);
+  Slot& slot_at(std::uint64_t page);
+  void note_overwritten(Slot& slot, std::uint64_t sector);
+  void note_before(const Slot& slot, std::uint64_t sector);
+  void note_size(std::uint64_t size);
+  void make_durable(Slot& slot, std::uint8_t sectors, const std::shared_ptr<const Page>& content);
+  void settle(Slot& slot, const SyncPoint::Covered& covered);
+  Slot* take_turn(const SyncPoint& point, std::uint64_t page);
+  void finish_size(const SyncPoint& point);
+  void apply(Slot& slot, std::uint64_t sector, const SectorFate& fate);
   template <class Which>
   std::size_t read_from(std::uint64_t offset, std::span<char> into, std::uint64_t size,
                         Which which) const;
@@ -129,22 +158,25 @@ class Inode {
   std::uint64_t dirty_to_ = 0;
   std::uint64_t sync_number_ = 0;
   std::uint64_t finished_sync_ = 0;
+  std::uint64_t size_in_sync_ = 0;  // of the sync that began last
+  std::uint64_t least_size_ = 0;    // since a sync has finished
+  std::uint64_t greatest_size_ = 0;
   bool any_lost_ = false;
-  std::vector<Slot> slots_;
-  // Contents of dirty sectors that were overwritten before any sync: a power loss may leave one of
-  // them.
-  std::map<std::uint64_t, std::vector<Sector>> overwritten_;
+  Pages slots_;
   // Contents of sectors before their last write, where they were not zeros.
   std::map<std::uint64_t, Sector> before_;
 };
 
-// What Linux stores about a file or a directory beside its bytes. A change is durable at once.
+// What Linux stores about a file or a directory beside its bytes.
 struct Attributes {
   std::uint32_t mode = 0;  // with the type; the bytes of a symbolic link are its target
   std::uint32_t user = 0;
   std::uint32_t group = 0;
   std::uint32_t flags = 0;  // of chattr
   std::int64_t modified_ns = 0;
+  std::uint64_t number = 0;  // of its inode, as programs see it
+  // The ranges [first, second) that have space before they are written.
+  std::vector<std::pair<std::int64_t, std::int64_t>> preallocated = {};
 };
 
 // A name's meaning.
@@ -161,7 +193,11 @@ struct NameChange {
   std::string removed;  // "" when nothing is
   std::string added;    // "" when nothing is
   Name meaning;         // of `added`
+  // If two names are exchanged, `removed` stays, with this meaning.
+  std::optional<Name> exchanged = {};
 };
+
+class Journal;
 
 // The disk of one machine. Operations take effect at once; time, faults and decisions are
 // SimDisk's.
@@ -211,16 +247,21 @@ class DiskState {
   static std::string_view parent_of(std::string_view path);
 
   // Whether a FileSystem has used this disk. A loss of power then follows its rules.
-  bool has_journal() const { return has_journal_; }
+  bool has_journal() const { return journal_ != nullptr; }
+  Journal* journal() { return journal_.get(); }
   const std::vector<NameChange>& pending_names() const { return pending_; }
 
  private:
   friend class FileSystem;
+  friend class Journal;
 
+  Journal& use_journal(FileSystemRules rules);
   std::shared_ptr<Inode> make_inode(std::string_view path);
   Status may_add(std::string_view path) const;
   void change(NameChange change);
   static void apply(Names& names, const NameChange& change);
+  std::vector<NameChange> pending_with_present_paths() const;
+  void apply_early(std::size_t index);
 
   std::uint64_t serial_ = 0;
   Names names_;
@@ -229,7 +270,7 @@ class DiskState {
   std::map<std::string, std::uint64_t, std::less<>> creations_;  // how often a path was created
   std::uint64_t next_change_ = 1;
   std::uint64_t next_inode_ = 1;
-  bool has_journal_ = false;
+  std::shared_ptr<Journal> journal_;
 };
 
 // The names below `path` in `names`, without deeper ones; sorted.

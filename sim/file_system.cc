@@ -1,11 +1,13 @@
 #include "sim/file_system.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "nodes/base/hash.h"
 #include "sim/disk.h"
 #include "sim/disk_records.h"
+#include "sim/journal.h"
 #include "sim/machine.h"
 #include "sim/runtime.h"
 
@@ -14,31 +16,25 @@ namespace {
 
 constexpr trace::Kind kSyncAll{"disk.sync_all", "syncs all files"};
 constexpr trace::Kind kWriteBack{"disk.write_back", "the kernel writes {a} files to the disk"};
-
-void flush(Inode& file) { file.finish_sync(file.begin_sync()); }
-
-// Whether the disk may have no block yet for this byte.
-bool is_in_hole(const Inode& file, std::uint64_t offset) {
-  Page page{};
-  file.read_durable(offset - offset % kPageBytes, page);
-  return page == Page{};
-}
+constexpr trace::Kind kExchange{"disk.exchange", "exchanges {a:name} and {b:name}"};
+constexpr trace::Kind kPunch{"disk.punch", "clears {c} bytes of {a:name} at {b}"};
 
 }  // namespace
 
 FileSystem::FileSystem(World& world)
-    : disk_(dynamic_cast<SimDisk&>(world.disk)), state_(disk_.machine_.disk) {
-  state_.has_journal_ = true;
-  for (const auto& file : state_.files()) {
-    if (file->is_dirty()) dirty_[file->id()] = {file, disk_.engine_.now};
-  }
-}
+    : disk_(dynamic_cast<SimDisk&>(world.disk)),
+      state_(disk_.machine_.disk),
+      journal_(state_.use_journal(disk_.engine_.options.disk.file_system)) {}
 
 std::uint64_t FileSystem::capacity() const { return disk_.machine_.disk_capacity; }
 
-bool FileSystem::has_unsynced_bytes() const {
-  return std::any_of(dirty_.begin(), dirty_.end(),
-                     [](const auto& one) { return one.second.file->is_dirty(); });
+void FileSystem::set_used_bytes(std::uint64_t bytes) const { journal_.used_bytes = bytes; }
+
+bool FileSystem::has_unsynced_bytes() const { return journal_.has_unsynced_bytes(); }
+
+// POSIX promises nothing about the passing of time.
+bool FileSystem::needs_write_back() const {
+  return journal_.is_ordered() && !journal_.is_empty(state_);
 }
 
 std::uint64_t FileSystem::name_in_trace(std::string_view path) {
@@ -59,11 +55,30 @@ void FileSystem::change(NameChange change) {
   crash_if_armed();
 }
 
-Name FileSystem::create(const std::string& path, bool is_directory) {
-  Name name{is_directory ? nullptr : state_.make_inode(path), std::make_shared<Attributes>()};
+Name FileSystem::create(const std::string& path, bool is_directory, Attributes attributes) {
+  Name name{is_directory ? nullptr : state_.make_inode(path),
+            std::make_shared<Attributes>(std::move(attributes))};
+  if (path.empty()) return name;
+  if (!is_directory) journal_.note_creation(state_, name);
   disk_.tell(is_directory ? disk_records::kMakeDirectory : disk_records::kCreate,
              name_in_trace(path));
   change({0, "", path, name});
+  return name;
+}
+
+Name FileSystem::adopt(const std::string& path, const std::string* bytes, Attributes attributes) {
+  Name name{bytes == nullptr ? nullptr : state_.make_inode(path),
+            std::make_shared<Attributes>(std::move(attributes))};
+  if (bytes != nullptr) {
+    name.file->write(0, *bytes);
+    name.file->finish_sync(name.file->begin_sync());
+  }
+  // The name cannot overtake an earlier change of itself.
+  const bool is_first = std::ranges::none_of(state_.pending_, [&](const NameChange& one) {
+    return one.added == path || one.removed == path;
+  });
+  state_.change({0, "", path, name});
+  if (is_first) state_.apply_early(state_.pending_.size() - 1);
   return name;
 }
 
@@ -75,42 +90,82 @@ void FileSystem::link(const std::string& path, const Name& file) {
 
 void FileSystem::remove(const std::string& path) {
   if (!state_.names().contains(path)) return;
-  const std::shared_ptr<Inode> file = state_.names().at(path).file;
   disk_.tell(disk_records::kRemove, name_in_trace(path));
   change({0, path, "", {}});
-  if (file && state_.path_of(*file).empty()) dirty_.erase(file->id());
 }
 
-void FileSystem::rename(const std::string& from, const std::string& to) {
-  if (!state_.names().contains(from)) return remove(to);
-  const Name moved = state_.names().at(from);
-  if (moved.file && state_.names().contains(to)) flush(*moved.file);
+void FileSystem::rename(const std::string& from, const std::string& to, bool is_exchange) {
+  const Names& names = state_.names();
+  if (!names.contains(from))
+    return is_exchange && names.contains(to) ? rename(to, from) : remove(to);
+  is_exchange = is_exchange && names.contains(to);
   const std::uint64_t first = name_in_trace(from);
-  disk_.tell(disk_records::kRename, first, name_in_trace(to));
-  change({0, from, to, moved});
+  disk_.tell(is_exchange ? kExchange : disk_records::kRename, first, name_in_trace(to));
+  change({0, from, to, names.at(from), is_exchange ? std::optional(names.at(to)) : std::nullopt});
 }
 
 void FileSystem::write(const Name& file, std::string_view path, std::uint64_t offset,
-                       BytesView bytes) {
-  Dirty& dirty =
-      dirty_.insert({file.file->id(), {file.file, disk_.engine_.now + kDirtyMax}}).first->second;
-  dirty.needs_blocks = dirty.needs_blocks || is_in_hole(*file.file, offset) ||
-                       is_in_hole(*file.file, offset + bytes.size() - 1);
+                       BytesView bytes, bool is_mapped) {
+  journal_.note_write(state_, file, offset, offset + bytes.size(), is_mapped);
   if (!disk_.damage_write(*file.file, offset, bytes)) file.file->write(offset, bytes);
   disk_.tell(disk_records::kWrite, name_in_trace(path), offset, bytes.size(), hash_bytes(bytes));
   crash_if_armed();
 }
 
 void FileSystem::resize(const Name& file, std::string_view path, std::uint64_t size) {
-  const std::uint64_t old_size = file.file->size(), reserved = file.file->reserved();
-  file.file->resize_durably(size);
-  file.file->reserve(size > old_size ? reserved : std::min(reserved, size));
+  const std::uint64_t old_size = file.file->size();
   if (size == old_size) return;
-  commit(state_.last_change());
-  // ext4 does not delay the new bytes of a file that was emptied.
-  if (size == 0) dirty_[file.file->id()] = {file.file, {}};
+  if (size < old_size && journal_.is_ordered()) {
+    journal_.cut(state_, file, std::string(path), size, size);
+  } else {
+    journal_.note_size(state_, file, size);
+  }
+  file.file->resize(size);
   disk_.tell(disk_records::kResize, name_in_trace(path), size);
   crash_if_armed();
+}
+
+void FileSystem::allocate(const Name& file, std::string_view path, std::uint64_t size) {
+  size > file.file->size() ? resize(file, path, size) : journal_.note_size(state_, file, size);
+}
+
+void FileSystem::punch(const Name& file, std::string_view path, std::uint64_t from,
+                       std::uint64_t to) {
+  to = std::min(to, file.file->size());
+  if (from >= to) return;
+  journal_.note_size(state_, file, to);
+  file.file->clear(from, to);
+  disk_.tell(kPunch, name_in_trace(path), from, to - from);
+  crash_if_armed();
+}
+
+// ext4 and XFS move blocks, and so the bytes that were durable are so before and after the change.
+void FileSystem::replace_end(const Name& file, std::string_view path, std::uint64_t offset,
+                             std::uint64_t size, const Pieces& pieces) {
+  Inode& inode = *file.file;
+  journal_.note_size(state_, file, inode.size());
+  if (journal_.is_ordered()) journal_.cut(state_, file, std::string(path), offset, size);
+  inode.resize(offset);
+  for (const auto& [at, bytes] : pieces) inode.write(at, bytes);
+  inode.resize(size);
+  if (journal_.is_ordered()) {
+    Inode::SyncPoint moved = inode.begin_sync(offset, size);
+    moved.size = inode.durable_size();  // until the cut is committed
+    inode.finish_sync(moved);
+  }
+  disk_.tell(disk_records::kResize, name_in_trace(path), size);
+  crash_if_armed();
+}
+
+void FileSystem::change_attributes(const Name& file, std::string_view path, Attributes attributes) {
+  if (file.attributes == nullptr) return;  // the root, or a name that the port Disk has made
+  journal_.note_attributes(state_, file, std::string(path));
+  *file.attributes = std::move(attributes);
+}
+
+void FileSystem::evict(const Name& file, std::string_view path) {
+  file.file->evict_lost();
+  disk_.tell(disk_records::kEvicted, name_in_trace(path));
 }
 
 void FileSystem::record_failure(Failure failure, std::string_view path, std::uint64_t offset,
@@ -121,68 +176,55 @@ void FileSystem::record_failure(Failure failure, std::string_view path, std::uin
   disk_.tell(kind, name_in_trace(path), offset, 0, count);
 }
 
-void FileSystem::commit(std::uint64_t last_change) {
-  write_back_until({});
-  std::erase_if(state_.pending_, [&](const NameChange& change) {
-    if (change.number <= last_change) DiskState::apply(state_.durable_names_, change);
-    return change.number <= last_change;
-  });
-}
-
 bool FileSystem::wait(Yield& yield, std::string_view path, bool is_sync) {
   const SimDisk::Subject subject{is_sync ? SimDisk::Call::kSync : SimDisk::Call::kWrite,
                                  hash_name(path), UINT64_MAX};
   return disk_.begin(yield, subject, disk_.key_of(subject), 1, [](std::uint64_t) {});
 }
 
-Status FileSystem::sync(Yield& yield, const Name& file, std::string_view path, bool is_data_only) {
-  const std::uint64_t last_change = state_.last_change();
+void FileSystem::commit(const Name& file, const std::string& path, bool is_data_only,
+                        std::uint64_t last) {
+  if (journal_.is_ordered()) return journal_.commit(state_, last);
+  if (!is_data_only) journal_.commit_attributes(file, last);
+  if (file.is_directory()) state_.sync_directory(path, last);
+}
+
+Status FileSystem::sync(Yield& yield, const Name& file, const std::string& path,
+                        const Scope& scope) {
   Inode* const inode = file.file.get();
-  bool commits = inode == nullptr ||
-                 std::any_of(state_.pending_.begin(), state_.pending_.end(),
-                             [&](const NameChange& one) { return one.meaning.file == file.file; });
-  if (inode != nullptr && inode->is_dirty()) {
-    commits = commits || !is_data_only || inode->size() != inode->durable_size() ||
-              (dirty_.contains(inode->id()) && dirty_.at(inode->id()).needs_blocks);
-    // A sync may store the new size although it fails, or although the node dies in it.
-    const auto keep_order = [&, synced = inode->durable_size()](const Inode* grown) {
-      if (grown->durable_size() != synced) commit(last_change);
-    };
-    const std::unique_ptr<Inode, decltype(keep_order)> at_end(inode, keep_order);
-    // A failure also forgets the bytes of the other syncs in flight.
-    std::uint64_t& failures = failed_syncs_[inode->id()];
-    const std::uint64_t before = failures;
-    if (!disk_.sync(yield, *inode, name_in_trace(path))) ++failures;
-    if (failures != before) return Errc::kIo;
-    if (!inode->is_dirty()) dirty_.erase(inode->id());
-  } else {
-    if (!wait(yield, path, /*is_sync=*/commits && !state_.pending_.empty())) return Errc::kIo;
-    disk_.tell(inode ? disk_records::kSync : disk_records::kSyncDirectory, name_in_trace(path),
-               inode ? inode->size() : 0);
+  const bool is_data_only = scope.is_data_only && inode != nullptr;
+  std::uint64_t last = is_data_only ? 0 : journal_.last_change_of(state_, file, path);
+  Inode::SyncPoint point;
+  if (inode != nullptr) {
+    const bool is_whole = scope.from == 0 && scope.to >= inode->size();
+    point = is_whole ? inode->begin_sync() : inode->begin_sync(scope.from, scope.to);
+    last = std::max(last, journal_.needed_for_data(*inode, point));
   }
-  if (commits && !disk_.machine_.disk_faults.lying_sync) commit(last_change);
+  const auto store = [&](const std::function<void()>& write) {
+    commit(file, path, is_data_only, last);
+    if (inode == nullptr) return;
+    write();
+    // A cut during the sync has taken over its pages and its size.
+    if (journal_.is_ordered()) journal_.commit(state_, journal_.last_cut_of(*inode));
+    journal_.note_sync(*inode, point);
+  };
+  if (inode != nullptr && (!point.pages.empty() || point.size != inode->durable_size()))
+    return disk_.sync(yield, *inode, name_in_trace(path), point, store);
+  if (!wait(yield, path, /*is_sync=*/journal_.has_pending(state_, last))) return Errc::kIo;
+  if (!disk_.machine_.disk_faults.lying_sync) store([&] { inode->finish_sync(point); });
+  disk_.tell(inode != nullptr ? disk_records::kSync : disk_records::kSyncDirectory,
+             name_in_trace(path), point.size);
   return {};
 }
 
 void FileSystem::sync_all(Yield& yield) {
   if (!wait(yield, "", /*is_sync=*/true)) return;
   disk_.tell(kSyncAll, 0);
-  if (disk_.machine_.disk_faults.lying_sync) return;
-  write_back_until(TrueTime::never());
-  commit(state_.last_change());
+  if (!disk_.machine_.disk_faults.lying_sync) journal_.write_back(state_, /*is_everything=*/true);
 }
 
 void FileSystem::write_back() {
-  write_back_until(disk_.engine_.now);
-  commit(state_.last_change());
-}
-
-void FileSystem::write_back_until(TrueTime due) {
-  const std::size_t count = std::erase_if(dirty_, [&](const auto& one) {
-    const bool is_due = one.second.due <= due && one.second.file->size() > 0;
-    if (is_due) flush(*one.second.file);
-    return is_due;
-  });
+  const std::size_t count = journal_.write_back(state_, /*is_everything=*/false);
   if (count > 0) disk_.tell(kWriteBack, count);
 }
 

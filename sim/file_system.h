@@ -1,10 +1,10 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "nodes/world/world.h"
 #include "sim/disk_state.h"
@@ -13,66 +13,76 @@ namespace plumbline::sim {
 
 class SimDisk;
 
-// A node's disk with the rules of ext4 in its mode data=ordered. Servers for Linux rely on these,
-// although the port Disk does not promise them:
-// - Changes of names become durable in their order, with the next commit of the journal.
-// - A file that replaces another one by a rename has its bytes on the disk first.
-// - A file grows only by bytes that are on the disk, and a sector is written whole or not at all.
+// A node's disk as unchanged programs use it. Only what a call promises is durable, for the range
+// that it names. DiskSettings::file_system says what else ext4 and XFS guarantee to such a program;
+// sim/hosts/FILES.md has the rules.
 //
 // It records what a real file system has already accepted. So only syncs and wait() take time, only
 // syncs fail, and changes have their effect even while the node is dying.
 class FileSystem {
  public:
-  static constexpr Duration kCommitInterval = seconds(5);
-  static constexpr Duration kDirtyMax = seconds(30);
+  // Linux writes a page within 35 s, and XFS commits the change of size within another 30 s.
+  static constexpr Duration kWriteBackInterval = seconds(65);
   enum class Failure { kFull, kRead, kWrite };
+  // What a sync names.
+  struct Scope {
+    bool is_data_only = false;
+    std::uint64_t from = 0;
+    std::uint64_t to = UINT64_MAX;
+  };
+  using Pieces = std::vector<std::pair<std::uint64_t, std::string>>;  // bytes with their offsets
 
   // REQUIRES: `world` is that of a simulated node.
   explicit FileSystem(World& world);
 
   const DiskState& state() const { return state_; }
   std::uint64_t capacity() const;
+  void set_used_bytes(std::uint64_t bytes) const;
   bool has_unsynced_bytes() const;
+  bool needs_write_back() const;
 
-  Name create(const std::string& path, bool is_directory);
+  // A file with an empty path has no name yet.
+  Name create(const std::string& path, bool is_directory, Attributes attributes = {});
+  // For what the node has had before: it is durable at once. A directory has no bytes.
+  Name adopt(const std::string& path, const std::string* bytes, Attributes attributes = {});
   void link(const std::string& path, const Name& file);
   // These two ignore a name that is not on the disk, such as that of a socket.
   void remove(const std::string& path);
-  void rename(const std::string& from, const std::string& to);
+  void rename(const std::string& from, const std::string& to, bool is_exchange = false);
 
   // From here on, `path` only names the file in the trace.
-  void write(const Name& file, std::string_view path, std::uint64_t offset, BytesView bytes);
-  // Commits the journal.
+  void write(const Name& file, std::string_view path, std::uint64_t offset, BytesView bytes,
+             bool is_mapped = false);
   void resize(const Name& file, std::string_view path, std::uint64_t size);
+  // The file is at least this long from now on.
+  void allocate(const Name& file, std::string_view path, std::uint64_t size);
+  void punch(const Name& file, std::string_view path, std::uint64_t from, std::uint64_t to);
+  // Gives the file new contents from the page at `offset` on, in one change.
+  void replace_end(const Name& file, std::string_view path, std::uint64_t offset,
+                   std::uint64_t size, const Pieces& pieces);
+  void change_attributes(const Name& file, std::string_view path, Attributes attributes);
+  // The pages of its failed syncs leave the cache.
+  void evict(const Name& file, std::string_view path);
   void record_failure(Failure failure, std::string_view path, std::uint64_t offset,
                       std::uint64_t count);
 
-  // Commits the journal too, unless the file has nothing in it. Errors: kIo.
-  Status sync(Yield& yield, const Name& file, std::string_view path, bool is_data_only);
+  // For a directory, `path` is its present one. Errors: kIo.
+  Status sync(Yield& yield, const Name& file, const std::string& path, const Scope& scope);
   void sync_all(Yield& yield);
   // Takes as long as a write or a sync. Returns false if the node is dying.
   bool wait(Yield& yield, std::string_view path, bool is_sync = false);
-  // What the kernel does by itself after each kCommitInterval.
+  // What the kernel does by itself after each kWriteBackInterval.
   void write_back();
 
  private:
-  struct Dirty {
-    std::shared_ptr<Inode> file;
-    TrueTime due;  // for its write-back
-    bool needs_blocks = false;
-  };
-
   void change(NameChange change);
-  void commit(std::uint64_t last_change);
-  void write_back_until(TrueTime due);
+  void commit(const Name& file, const std::string& path, bool is_data_only, std::uint64_t last);
   void crash_if_armed();
   std::uint64_t name_in_trace(std::string_view path);
 
   SimDisk& disk_;
   DiskState& state_;
-  // Both by Inode::id().
-  std::map<std::uint64_t, Dirty> dirty_;
-  std::map<std::uint64_t, std::uint64_t> failed_syncs_;
+  Journal& journal_;
 };
 
 }  // namespace plumbline::sim

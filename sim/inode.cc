@@ -9,7 +9,7 @@ namespace plumbline::sim {
 namespace {
 
 // How many overwritten contents of one unsynced sector are remembered.
-constexpr std::size_t kVersionsMax = 3;
+constexpr std::size_t kVersionsMax = 7;
 // A page of zeros for what was never written.
 constexpr Page kZeros{};
 
@@ -33,8 +33,10 @@ char* sector_of(Page& page, std::uint64_t sector) {
 
 }  // namespace
 
-void Inode::ensure_pages(std::uint64_t count) {
-  if (slots_.size() < count) slots_.resize(count);
+Inode::Slot& Inode::slot_at(std::uint64_t page) {
+  const auto [found, is_new] = slots_.try_emplace(page);
+  if (is_new) found->second.first_sync = sync_number_ + 1;
+  return found->second;
 }
 
 Page& Inode::writable(std::shared_ptr<Page>& page) {
@@ -55,7 +57,8 @@ std::size_t Inode::read_from(std::uint64_t offset, std::span<char> into, std::ui
     const std::uint64_t page = (offset + done) / kPageBytes;
     const std::uint64_t within = (offset + done) % kPageBytes;
     const std::size_t part = std::min<std::uint64_t>(kPageBytes - within, count - done);
-    const Page& from = page < slots_.size() ? content(which(slots_[page])) : kZeros;
+    const auto slot = slots_.find(page);
+    const Page& from = slot != slots_.end() ? content(which(slot->second)) : kZeros;
     // g++ would expand a memcpy of bounded size into a string instruction, which is slow to start.
     std::memmove(into.data() + done, from.data() + within, part);
     done += part;
@@ -73,18 +76,18 @@ std::size_t Inode::read_durable(std::uint64_t offset, std::span<char> into) cons
       offset, into, durable_size_, [](const Slot& slot) -> auto& { return slot.durable; });
 }
 
-void Inode::note_overwritten(std::uint64_t sector) {
-  std::vector<Sector>& versions = overwritten_[sector];
-  if (versions.size() == kVersionsMax) versions.erase(versions.begin());
-  Sector before;
-  const Page& page = content(slots_[sector / kSectorsPerPage].cached);
-  std::memcpy(before.data(), sector_of(page, sector), kSectorBytes);
-  versions.push_back(before);
+void Inode::note_overwritten(Slot& slot, std::uint64_t sector) {
+  auto& versions = slot.overwritten;
+  const auto is_own = [sector](const auto& version) { return version.sector == sector; };
+  if (std::cmp_equal(std::ranges::count_if(versions, is_own), kVersionsMax))
+    versions.erase(std::ranges::find_if(versions, is_own));
+  Sector& before = versions.emplace_back(Version{sector, {}, false}).bytes;
+  std::memcpy(before.data(), sector_of(content(slot.cached), sector), kSectorBytes);
 }
 
 // Almost every write is the first to its sector, which costs a look.
-void Inode::note_before(std::uint64_t sector) {
-  const std::shared_ptr<Page>& page = slots_[sector / kSectorsPerPage].cached;
+void Inode::note_before(const Slot& slot, std::uint64_t sector) {
+  const std::shared_ptr<Page>& page = slot.cached;
   const bool zeros =
       page == nullptr || std::memcmp(sector_of(*page, sector), kZeros.data(), kSectorBytes) == 0;
   if (!zeros) {
@@ -100,18 +103,17 @@ Sector Inode::before(std::uint64_t sector) const {
 }
 
 bool Inode::differs_from_before(std::uint64_t sector) const {
-  const std::uint64_t page = sector / kSectorsPerPage;
-  const Page& now = page < slots_.size() ? content(slots_[page].cached) : kZeros;
+  const auto slot = slots_.find(sector / kSectorsPerPage);
+  const Page& now = slot != slots_.end() ? content(slot->second.cached) : kZeros;
   return std::memcmp(sector_of(now, sector), before(sector).data(), kSectorBytes) != 0;
 }
 
 void Inode::write_platter(std::uint64_t offset, BytesView bytes) {
-  ensure_pages(pages_for(offset + bytes.size()));
   for (std::uint64_t done = 0; done < bytes.size();) {
     const std::uint64_t at = offset + done;
     const std::uint64_t part =
         std::min<std::uint64_t>(kSectorBytes - at % kSectorBytes, bytes.size() - done);
-    Slot& slot = slots_[at / kPageBytes];
+    Slot& slot = slot_at(at / kPageBytes);
     const bool clean = ((slot.dirty | slot.lost) & bit_of(at / kSectorBytes)) == 0;
     const bool shared = slot.cached == slot.durable;
     std::memcpy(writable(slot.durable).data() + at % kPageBytes, bytes.data() + done, part);
@@ -127,31 +129,65 @@ void Inode::write_platter(std::uint64_t offset, BytesView bytes) {
 void Inode::write(std::uint64_t offset, BytesView bytes) {
   if (bytes.empty()) return;
   const std::uint64_t end = offset + bytes.size();
-  ensure_pages(pages_for(end));
   reserve(end);
   dirty_from_ = std::min(dirty_from_, offset / kPageBytes);
   dirty_to_ = std::max(dirty_to_, pages_for(end));
-  for (std::uint64_t sector = offset / kSectorBytes; sector <= (end - 1) / kSectorBytes; ++sector) {
-    Slot& slot = slots_[sector / kSectorsPerPage];
-    if ((slot.dirty & bit_of(sector)) != 0) note_overwritten(sector);
-    note_before(sector);
-    slot.dirty = static_cast<std::uint8_t>(slot.dirty | bit_of(sector));
-    slot.lost = static_cast<std::uint8_t>(slot.lost & ~bit_of(sector));
-  }
+  const Slot* previous = nullptr;
   for (std::uint64_t done = 0; done < bytes.size();) {
-    const std::uint64_t within = (offset + done) % kPageBytes;
+    const std::uint64_t at = offset + done, within = at % kPageBytes;
     const std::uint64_t part = std::min<std::uint64_t>(kPageBytes - within, bytes.size() - done);
-    const std::uint64_t page = (offset + done) / kPageBytes;
+    Slot& slot = slot_at(at / kPageBytes);
+    for (std::uint64_t sector = at / kSectorBytes; sector * kSectorBytes < at + part; ++sector) {
+      if ((slot.dirty & bit_of(sector)) != 0) note_overwritten(slot, sector);
+      note_before(slot, sector);
+      slot.dirty = static_cast<std::uint8_t>(slot.dirty | bit_of(sector));
+      slot.lost = static_cast<std::uint8_t>(slot.lost & ~bit_of(sector));
+    }
     // A log fills each new segment with zeros. Its pages share one copy until they are written.
     if (done >= kPageBytes &&
         bytes.substr(done, part) == bytes.substr(done - kPageBytes, kPageBytes)) {
-      slots_[page].cached = slots_[page - 1].cached;
+      slot.cached = previous->cached;
     } else {
-      std::memcpy(writable(slots_[page].cached).data() + within, bytes.data() + done, part);
+      std::memcpy(writable(slot.cached).data() + within, bytes.data() + done, part);
     }
+    previous = &slot;
     done += part;
   }
-  size_ = std::max(size_, end);
+  if (end > size_) note_size(end);
+}
+
+void Inode::clear(std::uint64_t from, std::uint64_t to) {
+  for (auto one = slots_.lower_bound(from / kPageBytes);
+       from < to && one != slots_.end() && one->first * kPageBytes < to; ++one) {
+    const std::uint64_t at = std::max(from, one->first * kPageBytes);
+    const std::uint64_t end = std::min(to, (one->first + 1) * kPageBytes);
+    if (one->second.cached != nullptr) write(at, BytesView(kZeros.data(), end - at));
+    if (at % kPageBytes == 0 && (end - at == kPageBytes || end == size_)) one->second.cached = {};
+  }
+}
+
+Inode::Pages Inode::replace_pages(std::uint64_t first, Pages pages) {
+  finished_sync_ = sync_number_ + 1;  // a sync in flight would bring the old size back
+  Pages taken;
+  for (auto one = slots_.lower_bound(first); one != slots_.end();)
+    taken.insert(taken.end(), slots_.extract(one++));
+  if (!pages.empty()) {
+    dirty_from_ = std::min(dirty_from_, pages.begin()->first);
+    dirty_to_ = std::max(dirty_to_, pages.rbegin()->first + 1);
+  }
+  slots_.merge(pages);
+  return taken;
+}
+
+void Inode::note_size(std::uint64_t size) {
+  size_ = size;
+  size_in_sync_ = std::min(size_in_sync_, size);
+  least_size_ = std::min(least_size_, size);
+  greatest_size_ = std::max(greatest_size_, size);
+}
+
+std::pair<std::uint64_t, std::uint64_t> Inode::unsynced_sizes() const {
+  return {std::min(least_size_, durable_size_), std::max(greatest_size_, durable_size_)};
 }
 
 void Inode::reserve(std::uint64_t size) {
@@ -159,66 +195,76 @@ void Inode::reserve(std::uint64_t size) {
 }
 
 void Inode::resize(std::uint64_t size) {
-  if (size < size_) {
-    // What is cut off becomes zeros in the cache, so that growing again shows zeros; on the platter
-    // it is as before.
-    const std::uint64_t old = std::exchange(size_, size);
-    for (std::uint64_t at = size; at < old;) {
-      const std::uint64_t part = std::min(kSectorBytes - at % kSectorBytes, old - at);
-      const std::uint64_t page = at / kPageBytes;
-      if (page < slots_.size() && slots_[page].cached != nullptr) {
-        write(at, BytesView(kZeros.data(), part));
-      }
-      at += part;
-    }
-    size_ = size;
-    reserved_pages_ = pages_for(size);
-    return;
+  // What is cut off becomes zeros in the cache, so that growing again shows zeros; on the platter it
+  // is as before.
+  clear(size, size_);
+  if (const auto last = slots_.find(size / kPageBytes); size < size_ && last != slots_.end()) {
+    for (Version& version : last->second.overwritten) version.is_before_cut = true;
   }
-  size_ = size;
+  if (size < size_) reserved_pages_ = 0;
+  note_size(size);
   reserve(size);
 }
 
-void Inode::resize_durably(std::uint64_t size) {
-  // A sync in flight would bring the old size back.
-  if (finished_sync_ < sync_number_) finish_sync(begin_sync());
-  durable_size_ = size > size_ ? size : std::min(size, durable_size_);
-  size_ = size;
-  // A hole at the end takes no space, unless the caller reserves it.
-  reserved_pages_ = std::min<std::uint64_t>(pages_for(size), slots_.size());
-  if (slots_.size() < pages_for(size)) return;
-  slots_.resize(pages_for(size));
+void Inode::resize_platter(std::uint64_t size) {
+  durable_size_ = size;
+  const auto last = slots_.find(size / kPageBytes);
   const std::uint64_t used = size % kPageBytes;
-  if (used == 0) return;
-  for (std::shared_ptr<Page>* page : {&slots_.back().cached, &slots_.back().durable})
-    std::memset(writable(*page).data() + used, 0, kPageBytes - used);
+  if (used == 0 || last == slots_.end()) return;
+  Slot& slot = last->second;
+  if (slot.durable != nullptr) std::memset(writable(slot.durable).data() + used, 0, kPageBytes - used);
+  for (Version& version : slot.overwritten) {
+    const std::uint64_t start = version.sector * kSectorBytes;
+    const std::uint64_t kept = std::clamp(size, start, start + kSectorBytes) - start;
+    if (version.is_before_cut) std::memset(version.bytes.data() + kept, 0, kSectorBytes - kept);
+  }
+}
+
+void Inode::resize_durably(std::uint64_t size) {
+  // A sync in flight must still make its size durable.
+  if (finished_sync_ < sync_number_) finish_sync(begin_sync());
+  replace_pages(pages_for(size));
+  resize_platter(size > size_ ? size : std::min(size, durable_size_));
+  note_size(size);
+  size_in_sync_ = durable_size_;
+  least_size_ = greatest_size_ = size;
+  // A hole at the end takes no space, unless the caller reserves it.
+  reserved_pages_ = slots_.empty() ? 0 : slots_.rbegin()->first + 1;
+  const std::uint64_t used = size % kPageBytes;
+  if (used == 0 || reserved_pages_ < pages_for(size)) return;
+  std::memset(writable(slots_.rbegin()->second.cached).data() + used, 0, kPageBytes - used);
 }
 
 bool Inode::is_dirty() const {
-  const std::uint64_t end = std::min<std::uint64_t>(dirty_to_, slots_.size());
-  for (std::uint64_t page = dirty_from_; page < end; ++page) {
-    if (slots_[page].dirty != 0) return true;
+  for (auto one = slots_.lower_bound(dirty_from_); one != slots_.end() && one->first < dirty_to_;
+       ++one) {
+    if (one->second.dirty != 0) return true;
   }
   return size_ != durable_size_;
 }
 
 Inode::SyncPoint Inode::begin_sync() {
-  SyncPoint point;
-  point.size = size_;
-  point.number = ++sync_number_;
-  for (std::uint64_t page = dirty_from_; page < std::min<std::uint64_t>(dirty_to_, slots_.size());
-       ++page) {
-    if (slots_[page].dirty != 0)
-      point.pages.push_back({page, slots_[page].dirty, slots_[page].cached});
-  }
+  SyncPoint point = begin_sync(0, UINT64_MAX);
   dirty_from_ = point.pages.empty() ? UINT64_MAX : point.pages.front().page;
   dirty_to_ = point.pages.empty() ? 0 : point.pages.back().page + 1;
   return point;
 }
 
-void Inode::make_durable(std::uint64_t page, std::uint8_t sectors,
+Inode::SyncPoint Inode::begin_sync(std::uint64_t from, std::uint64_t to) {
+  SyncPoint point;
+  // It may finish after a sync that began earlier, and must not take back that one's size.
+  point.size = size_in_sync_ = std::min(size_, std::max(size_in_sync_, to));
+  point.number = ++sync_number_;
+  for (auto one = slots_.lower_bound(std::max(dirty_from_, from / kPageBytes));
+       one != slots_.end() && one->first < dirty_to_ && one->first * kPageBytes < to; ++one) {
+    const Slot& slot = one->second;
+    if (slot.dirty != 0) point.pages.push_back({one->first, slot.dirty, slot.cached});
+  }
+  return point;
+}
+
+void Inode::make_durable(Slot& slot, std::uint8_t sectors,
                          const std::shared_ptr<const Page>& from) {
-  Slot& slot = slots_[page];
   if (from == slot.cached && slot.lost == 0 && (slot.dirty & ~sectors) == 0) {
     slot.durable = slot.cached;  // the rest of the page is equal already
     return;
@@ -231,8 +277,7 @@ void Inode::make_durable(std::uint64_t page, std::uint8_t sectors,
 }
 
 // Sectors that were not written again since the sync began are clean now.
-void Inode::settle(const SyncPoint::Covered& covered) {
-  Slot& slot = slots_[covered.page];
+void Inode::settle(Slot& slot, const SyncPoint::Covered& covered) {
   for (std::uint64_t i = 0; i < kSectorsPerPage; ++i) {
     if ((covered.sectors & slot.dirty & bit_of(i)) == 0) continue;
     if (slot.cached != covered.content &&
@@ -241,48 +286,67 @@ void Inode::settle(const SyncPoint::Covered& covered) {
       continue;
     }
     slot.dirty = static_cast<std::uint8_t>(slot.dirty & ~bit_of(i));
-    if (!overwritten_.empty()) overwritten_.erase(covered.page * kSectorsPerPage + i);
   }
+  std::erase_if(slot.overwritten,
+                [&](const auto& version) { return (slot.dirty & bit_of(version.sector)) == 0; });
+  if (slot.overwritten.empty()) slot.overwritten.shrink_to_fit();
+}
+
+// Null if the page has been cut off, or if a sync that began later has brought newer bytes.
+Inode::Slot* Inode::take_turn(const SyncPoint& point, std::uint64_t page) {
+  const auto found = slots_.find(page);
+  if (found == slots_.end() || point.number < found->second.first_sync) return nullptr;
+  found->second.first_sync = point.number;
+  return &found->second;
+}
+
+void Inode::finish_size(const SyncPoint& point) {
+  if (point.number < finished_sync_) return;
+  finished_sync_ = point.number;
+  durable_size_ = point.size;
+  least_size_ = greatest_size_ = size_;
 }
 
 void Inode::finish_sync(const SyncPoint& point) {
-  // A sync that began later covered all of this one and may have brought newer bytes: never go back
-  // behind it.
-  if (point.number < finished_sync_) return;
-  finished_sync_ = point.number;
   for (const SyncPoint::Covered& covered : point.pages) {
-    make_durable(covered.page, covered.sectors, covered.content);
-    settle(covered);
+    Slot* const slot = take_turn(point, covered.page);
+    if (slot == nullptr) continue;
+    make_durable(*slot, covered.sectors, covered.content);
+    settle(*slot, covered);
   }
-  durable_size_ = point.size;
+  finish_size(point);
 }
 
 void Inode::fail_sync(const SyncPoint& point,
                       const std::function<bool(std::uint64_t sector)>& survives) {
-  if (point.number < finished_sync_) return;
-  finished_sync_ = point.number;
   for (const SyncPoint::Covered& covered : point.pages) {
+    Slot* const slot = take_turn(point, covered.page);
+    if (slot == nullptr) continue;
     std::uint8_t kept = 0;
     for (std::uint64_t i = 0; i < kSectorsPerPage; ++i) {
       if ((covered.sectors & bit_of(i)) == 0) continue;
       if (survives(covered.page * kSectorsPerPage + i))
         kept = static_cast<std::uint8_t>(kept | bit_of(i));
     }
-    if (kept != 0) make_durable(covered.page, kept, covered.content);
-    const std::uint8_t before = slots_[covered.page].dirty;
-    settle(covered);
-    Slot& slot = slots_[covered.page];
-    const std::uint8_t forgotten = static_cast<std::uint8_t>(before & ~slot.dirty & ~kept);
-    slot.lost = static_cast<std::uint8_t>(slot.lost | forgotten);
+    const std::uint8_t before = slot->dirty;
+    if (kept != 0) make_durable(*slot, kept, covered.content);
+    settle(*slot, covered);
+    const std::uint8_t forgotten = static_cast<std::uint8_t>(before & ~slot->dirty & ~kept);
+    slot->lost = static_cast<std::uint8_t>(slot->lost | forgotten);
     any_lost_ = any_lost_ || forgotten != 0;
   }
   // Metadata went through the journal, as it usually does.
-  durable_size_ = point.size;
+  finish_size(point);
+}
+
+bool Inode::has_lost() const {
+  return any_lost_ &&
+         std::ranges::any_of(slots_, [](const auto& one) { return one.second.lost != 0; });
 }
 
 void Inode::evict_lost() {
   if (!std::exchange(any_lost_, false)) return;
-  for (Slot& slot : slots_) {
+  for (auto& [page, slot] : slots_) {
     for (std::uint64_t i = 0; i < kSectorsPerPage && slot.lost != 0; ++i) {
       if ((slot.lost & bit_of(i)) == 0) continue;
       std::memcpy(sector_of(writable(slot.cached), i), sector_of(content(slot.durable), i),
@@ -292,65 +356,59 @@ void Inode::evict_lost() {
   }
 }
 
-void Inode::apply(std::uint64_t sector, const SectorFate& fate) {
+void Inode::apply(Slot& slot, std::uint64_t sector, const SectorFate& fate) {
   if (fate.kind == SectorFate::Kind::kOld) return;
-  Slot& slot = slots_[sector / kSectorsPerPage];
-  const char* fresh = sector_of(content(slot.cached), sector);
-  if (fate.version > 0) {
-    const std::vector<Sector>& versions = overwritten_.at(sector);
-    fresh = versions[versions.size() - fate.version].data();
+  Sector bytes;
+  std::memcpy(bytes.data(), sector_of(content(slot.cached), sector), kSectorBytes);
+  std::uint32_t version = 0;
+  for (auto older = slot.overwritten.rbegin(); older != slot.overwritten.rend(); ++older) {
+    if (older->sector == sector && ++version == fate.version) bytes = older->bytes;
   }
   const std::size_t count = fate.kind == SectorFate::Kind::kTorn ? fate.torn_bytes : kSectorBytes;
-  Sector bytes;
-  std::memcpy(bytes.data(), fresh, kSectorBytes);
   std::memcpy(sector_of(writable(slot.durable), sector), bytes.data(), count);
 }
 
 void Inode::lose_power(
     const std::function<SectorFate(std::uint64_t sector, std::uint32_t versions)>& fate,
     const std::function<bool()>& keep_size) {
-  for (std::uint64_t page = 0; page < slots_.size(); ++page) {
-    Slot& slot = slots_[page];
-    for (std::uint64_t i = 0; i < kSectorsPerPage && slot.dirty != 0; ++i) {
-      if ((slot.dirty & bit_of(i)) == 0) continue;
-      const std::uint64_t sector = page * kSectorsPerPage + i;
-      const auto older = overwritten_.find(sector);
-      const std::size_t versions = 1 + (older == overwritten_.end() ? 0 : older->second.size());
-      apply(sector, fate(sector, static_cast<std::uint32_t>(versions)));
-    }
-    slot.cached = slot.durable;
-    slot.dirty = 0;
-    slot.lost = 0;
-  }
-  overwritten_.clear();
-  if (durable_size_ != size_ && keep_size()) durable_size_ = size_;
-  size_ = durable_size_;
-  reserved_pages_ = pages_for(size_);
-  // What lies behind the end of the file is not part of it, and reads as zeros should the file grow
+  lose_power(fate, durable_size_ != size_ && keep_size() ? size_ : durable_size_);
+}
+
+void Inode::lose_power(
+    const std::function<SectorFate(std::uint64_t sector, std::uint32_t versions)>& fate,
+    std::uint64_t size) {
+  // What lies after the end of the file is not part of it, and reads as zeros should the file grow
   // again.
-  if (slots_.size() > pages_for(size_)) slots_.resize(pages_for(size_));
-  if (size_ % kPageBytes != 0 && !slots_.empty() && slots_.size() == pages_for(size_)) {
-    Slot& last = slots_.back();
-    if (last.durable != nullptr) {
-      Page& page = writable(last.durable);
-      std::fill(page.begin() + static_cast<std::ptrdiff_t>(size_ % kPageBytes), page.end(), '\0');
-      last.cached = last.durable;
+  replace_pages(pages_for(size));
+  for (auto& [page, slot] : slots_) {
+    for (std::uint64_t i = 0; i < kSectorsPerPage && slot.dirty != 0; ++i) {
+      const std::uint64_t sector = page * kSectorsPerPage + i;
+      if ((slot.dirty & bit_of(i)) == 0) continue;
+      const auto older = std::ranges::count_if(
+          slot.overwritten, [sector](const auto& version) { return version.sector == sector; });
+      apply(slot, sector, fate(sector, static_cast<std::uint32_t>(1 + older)));
     }
+    if (page == size / kPageBytes) resize_platter(size);
+    slot = {slot.durable, slot.durable};
   }
+  size_ = durable_size_ = size_in_sync_ = least_size_ = greatest_size_ = size;
+  reserved_pages_ = pages_for(size);
+  any_lost_ = false;
 }
 
 std::vector<std::uint64_t> Inode::durable_sectors() const {
   std::vector<std::uint64_t> found;
-  for (std::uint64_t sector = 0; sector * kSectorBytes < durable_size_; ++sector) {
-    const std::uint64_t page = sector / kSectorsPerPage;
-    if (page >= slots_.size()) break;
-    if (slots_[page].durable != nullptr) found.push_back(sector);
+  for (const auto& [page, slot] : slots_) {
+    for (std::uint64_t i = 0; i < kSectorsPerPage && slot.durable != nullptr; ++i) {
+      const std::uint64_t sector = page * kSectorsPerPage + i;
+      if (sector * kSectorBytes < durable_size_) found.push_back(sector);
+    }
   }
   return found;
 }
 
 void Inode::flip_durable_bit(std::uint64_t sector, std::uint32_t bit) {
-  Slot& slot = slots_[sector / kSectorsPerPage];
+  Slot& slot = slot_at(sector / kSectorsPerPage);
   const std::size_t at = sector % kSectorsPerPage * kSectorBytes + bit / 8;
   const auto flip = [&](std::shared_ptr<Page>& page) {
     char& byte = writable(page)[at];

@@ -2,21 +2,23 @@
 #include <map>
 #include <set>
 
-#include "nodes/base/hash.h"
+#include "sim/crash_states.h"
 #include "sim/disk.h"
+#include "sim/disk_records.h"
 #include "sim/machine.h"
 #include "sim/trace_details.h"
 
 namespace plumbline::sim {
 namespace {
 
-constexpr trace::Kind kSectorKept{
-    "disk.sector_survives",
-    "file {a:name}: unsynced sector {b} survives ({c} of 512 bytes, version {d})"};
 constexpr trace::Kind kNameLost{"disk.name_lost",
                                 "loses an unsynced change of a directory: -{a:name} +{b:name}"};
 constexpr trace::Kind kBytesLost{"disk.bytes_lost",
                                  "loses {c} unsynced bytes of {a:name} at offset {b}"};
+constexpr trace::Kind kTruncationLost{"disk.truncation_lost",
+                                      "loses an unsynced truncation of {a:name}"};
+constexpr trace::Kind kAttributesLost{
+    "disk.attributes_lost", "loses an unsynced change of the mode, owner or space of {a:name}"};
 constexpr trace::Kind kBlockTorn{"disk.block_torn",
                                  "file {a:name}: synced sector {b} is lost with its block"};
 
@@ -29,155 +31,145 @@ enum class Temper : std::uint64_t {
   kCount = 4
 };
 
-SectorFate draw_fate(Engine& engine, Temper temper, const Key& key, std::uint32_t versions) {
-  if (temper == Temper::kNothingSurvives) return {SectorFate::Kind::kOld, 0, 0};
-  if (temper == Temper::kEverythingSurvives) return {SectorFate::Kind::kNew, 0, 0};
-  SectorFate fate;
-  const std::uint64_t how = engine.random.below(key.of("disk.survive"), 5);
-  if (how < 2) return fate;
-  if (versions > 1) {
-    fate.version =
-        static_cast<std::uint32_t>(engine.random.below(key.of("disk.survive_version"), versions));
-  }
-  fate.kind = how < 4 ? SectorFate::Kind::kNew : SectorFate::Kind::kTorn;
-  if (fate.kind == SectorFate::Kind::kTorn) {
-    fate.torn_bytes = static_cast<std::uint32_t>(
-        engine.random.between(key.of("disk.torn_bytes"), 1, kSectorBytes - 1));
-  }
-  return fate;
-}
-
 constexpr Sector kZeroSector{};
-using Blocks = std::map<std::uint64_t, std::set<std::uint64_t>>;  // their unsynced sectors
 
-// The device had begun to write a block, and what follows the place that it had reached is lost.
-// Unsynced sectors there have met their fate; the others were written again with the same bytes.
-void tear_blocks(Engine& engine, Machine& machine, Inode& file, const Key& of_file,
-                 const Blocks& written) {
-  const BytesView zeros(kZeroSector.data(), kZeroSector.size());
-  for (const auto& [block, unsynced] : written) {
-    const Key key = of_file.with(block);
-    if (!engine.random.chance(key.of("disk.torn_block"), engine.options.disk.torn_block_ppm)) {
-      continue;
+class DrawnChoices final : public CrashChoices {
+ public:
+  DrawnChoices(Engine& engine, Machine& machine)
+      : engine_(engine),
+        machine_(machine),
+        loss_(Key("disk").with(machine.id).with(machine.incarnation)),
+        temper_(std::min(Temper::kEachOnItsOwn,
+                         Temper{below(loss_.of("disk.temper"), std::uint64_t(Temper::kCount))})) {}
+
+  std::uint64_t count_surviving(std::uint64_t count) override {
+    return draw_prefix(loss_.of("disk.survive_name"), count);
+  }
+
+  std::size_t choose_size(const Inode& file, const std::vector<std::uint64_t>& sizes) override {
+    return draw_prefix(loss_.with(file.key()).of("disk.survive_size"), sizes.size() - 1);
+  }
+
+  bool survives(std::uint64_t change) override {
+    return draw_whole(loss_.with(change).with(attempts_.next(change)).of("disk.survive_name"));
+  }
+
+  std::uint64_t choose_any_size(const Inode& file) override {
+    const auto [least, greatest] = file.unsynced_sizes();
+    if (least == greatest) return least;
+    const Key key = loss_.with(file.key());
+    if (temper_ != Temper::kEachOnItsOwn || below(key.of("disk.survive_part"), 4) != 0)
+      return draw_whole(key.of("disk.survive_size")) ? file.size() : file.durable_size();
+    // Real file systems mostly stop at the border of a page.
+    const std::uint64_t size = engine_.random.between(key.of("disk.part_size"), least, greatest);
+    const bool is_at_border = below(key.of("disk.part_border"), 2) != 0;
+    return is_at_border ? std::max(least, size - size % kPageBytes) : size;
+  }
+
+  SectorFate choose_fate(const Inode& file, std::uint64_t /*size*/, std::uint64_t sector,
+                         std::uint32_t versions) override {
+    if (temper_ == Temper::kNothingSurvives) return {SectorFate::Kind::kOld, 0, 0};
+    if (temper_ == Temper::kEverythingSurvives) return {SectorFate::Kind::kNew, 0, 0};
+    if (engine_.options.disk.torn_block_ppm != 0) {
+      written_[file.id()][sector / kSectorsPerPage].insert(sector);
     }
-    const std::uint64_t reached =
-        engine.random.below(key.of("disk.torn_block_at"), kSectorsPerPage);
-    for (std::uint64_t i = reached; i < kSectorsPerPage; ++i) {
-      const std::uint64_t sector = block * kSectorsPerPage + i;
-      if (unsynced.contains(sector) || (sector + 1) * kSectorBytes > file.durable_size()) continue;
-      file.write_platter(sector * kSectorBytes, zeros);
-      engine.tell(machine.id, machine.incarnation, kBlockTorn, file.key(), sector);
-      engine.damages.push_back({machine.id, DamageKind::kTornBlock, key.hash(),
-                                machine.disk.path_of(file), sector, engine.now});
+    const Key key = loss_.with(file.key()).with(sector);
+    SectorFate fate;
+    const std::uint64_t how = below(key.of("disk.survive"), 5);
+    if (how < 2) return fate;
+    if (versions > 1) {
+      fate.version = static_cast<std::uint32_t>(below(key.of("disk.survive_version"), versions));
+    }
+    fate.kind = how < 4 ? SectorFate::Kind::kNew : SectorFate::Kind::kTorn;
+    if (fate.kind == SectorFate::Kind::kTorn) {
+      fate.torn_bytes = static_cast<std::uint32_t>(
+          engine_.random.between(key.of("disk.torn_bytes"), 1, kSectorBytes - 1));
+    }
+    return fate;
+  }
+
+  // The device had begun to write a block, and what follows the place that it had reached is lost.
+  // Unsynced sectors there have met their fate; the others were written again with the same bytes.
+  void tear_blocks(Inode& file) {
+    const BytesView zeros(kZeroSector.data(), kZeroSector.size());
+    for (const auto& [block, unsynced] : written_[file.id()]) {
+      const Key key = loss_.with(file.key()).with(block);
+      if (!engine_.random.chance(key.of("disk.torn_block"), engine_.options.disk.torn_block_ppm)) {
+        continue;
+      }
+      const std::string path = machine_.disk.path_of(file);
+      if (TraceDetails* details = engine_.trace.details(); details != nullptr && !path.empty()) {
+        details->names[file.key()] = path;
+      }
+      const std::uint64_t reached = below(key.of("disk.torn_block_at"), kSectorsPerPage);
+      for (std::uint64_t i = reached; i < kSectorsPerPage; ++i) {
+        const std::uint64_t sector = block * kSectorsPerPage + i;
+        if (unsynced.contains(sector) || (sector + 1) * kSectorBytes > file.durable_size()) continue;
+        file.write_platter(sector * kSectorBytes, zeros);
+        engine_.tell(machine_.id, machine_.incarnation, kBlockTorn, file.key(), sector);
+        engine_.damages.push_back(
+            {machine_.id, DamageKind::kTornBlock, key.hash(), path, sector, engine_.now});
+      }
     }
   }
-}
 
-void lose_bytes(Engine& engine, Machine& machine, Inode& file, Temper temper) {
-  const Key of_file = Key("disk").with(machine.id).with(machine.incarnation).with(file.key());
-  if (TraceDetails* details = engine.trace.details()) {
-    const std::string path = machine.disk.path_of(file);
-    if (!path.empty()) details->names[file.key()] = path;
+ private:
+  using Blocks = std::map<std::uint64_t, std::set<std::uint64_t>>;  // their unsynced sectors
+
+  std::uint64_t below(const Key& key, std::uint64_t bound) {
+    return engine_.random.below(key, bound);
   }
-  Blocks written;
-  file.lose_power(
-      [&](std::uint64_t sector, std::uint32_t versions) {
-        if (engine.options.disk.torn_block_ppm != 0) {
-          written[sector / kSectorsPerPage].insert(sector);
-        }
-        const SectorFate fate = draw_fate(engine, temper, of_file.with(sector), versions);
-        if (fate.kind != SectorFate::Kind::kOld) {
-          const bool torn = fate.kind == SectorFate::Kind::kTorn;
-          engine.tell(machine.id, machine.incarnation, kSectorKept, file.key(), sector,
-                      torn ? fate.torn_bytes : kSectorBytes, fate.version);
-        }
-        return fate;
-      },
-      [&] {
-        if (temper != Temper::kEachOnItsOwn) return temper == Temper::kEverythingSurvives;
-        return engine.random.below(of_file.of("disk.survive_size"), 2) != 0;
-      });
-  if (temper == Temper::kEachOnItsOwn) tear_blocks(engine, machine, file, of_file, written);
-}
 
-// How many of `count` changes survive, if they reach the disk in their order.
-std::uint64_t draw_prefix(Engine& engine, Temper temper, const Key& key, std::uint64_t count) {
-  if (temper == Temper::kEachOnItsOwn) return engine.random.below(key, count + 1);
-  return temper == Temper::kEverythingSurvives ? count : 0;
-}
+  bool draw_whole(const Key& key) {
+    if (temper_ != Temper::kEachOnItsOwn) return temper_ == Temper::kEverythingSurvives;
+    return below(key, 2) != 0;
+  }
 
-// With a journal, a file grows by whole pages, and only after they are written. Each sector that
-// was overwritten is old or new.
-void lose_ordered_bytes(Engine& engine, Machine& machine, Inode& file, Temper temper) {
-  if (!file.is_dirty()) return file.evict_lost();
-  const Key of_file = Key("disk").with(machine.id).with(machine.incarnation).with(file.key());
-  const std::uint64_t size = file.size(), synced = std::min(size, file.durable_size());
-  const std::uint64_t first = synced / kPageBytes;
-  const std::uint64_t pages =
-      draw_prefix(engine, temper, of_file.of("disk.survive_size"), size / kPageBytes - first + 1);
-  const std::uint64_t kept = std::clamp((first + pages) * kPageBytes, synced, size);
-  std::map<std::uint64_t, std::uint64_t> lost;  // the end of each range by its start
-  const auto lose = [&](std::uint64_t from, std::uint64_t to) {
-    const bool continues = !lost.empty() && lost.rbegin()->second == from;
-    if (from < to) (continues ? lost.rbegin()->second : lost[from]) = to;
-  };
-  const auto fate = [&](std::uint64_t sector, std::uint32_t) {
-    const std::uint64_t end = std::min((sector + 1) * kSectorBytes, size);
-    if (end > synced || draw_prefix(engine, temper, of_file.with(sector).of("disk.survive"), 1) > 0)
-      return SectorFate{SectorFate::Kind::kNew};
-    lose(sector * kSectorBytes, end);
-    return SectorFate{SectorFate::Kind::kOld};
-  };
-  const std::uint64_t reserved = file.reserved();
-  file.lose_power(fate, /*keep_size=*/[] { return true; });
-  file.resize_durably(kept);
-  file.reserve(reserved < size + kPageBytes ? std::min(reserved, kept) : reserved);
-  lose(kept, size);
-  const std::string path = machine.disk.path_of(file);
-  if (path.empty()) return;
-  for (const auto& [from, to] : lost)
-    engine.tell(machine.id, machine.incarnation, kBytesLost, engine.trace.name(path), from,
-                to - from);
-}
+  // How many of `count` changes survive, if they reach the disk in their order. Half of the mixed
+  // losses keep all, because the loss of bytes shows only under their name and within their size.
+  std::uint64_t draw_prefix(const Key& key, std::uint64_t count) {
+    if (count == 0) return 0;
+    if (temper_ == Temper::kEachOnItsOwn) return std::min(below(key, 2 * count), count);
+    return temper_ == Temper::kEverythingSurvives ? count : 0;
+  }
+
+  Engine& engine_;
+  Machine& machine_;
+  Key loss_;
+  Temper temper_;
+  Attempts attempts_;
+  std::map<std::uint64_t, Blocks> written_;  // by Inode::id()
+};
 
 }  // namespace
 
 void lose_power(Engine& engine, Machine& machine) {
-  const Key loss = Key("disk").with(machine.id).with(machine.incarnation);
-  const std::vector<std::shared_ptr<Inode>> files = machine.disk.files();
   // A node that is down can lose its power again; then nothing is left to decide.
   if (machine.disk_lost_in == machine.incarnation) return;
   machine.disk_lost_in = machine.incarnation;
-  const std::uint64_t drawn =
-      engine.random.below(loss.of("disk.temper"), static_cast<std::uint64_t>(Temper::kCount));
-  const Temper temper = drawn >= 2 ? Temper::kEachOnItsOwn : static_cast<Temper>(drawn);
-  const bool has_journal = machine.disk.has_journal();
-  const std::uint64_t pending = machine.disk.pending_names().size();
-  std::uint64_t committed =
-      has_journal ? draw_prefix(engine, temper, loss.of("disk.survive_name"), pending) : 0;
-  for (const auto& file : files) {
-    const std::uint64_t synced = file->durable_size();
-    (has_journal ? lose_ordered_bytes : lose_bytes)(engine, machine, *file, temper);
-    // The journal has the new size after the earlier changes of names.
-    if (file->size() > synced) committed = pending;
+  DrawnChoices choices(engine, machine);
+  const Losses losses = lose_unsynced(machine.disk, choices);
+  for (const auto& file : machine.disk.files()) choices.tear_blocks(*file);
+  const auto tell = [&](const trace::Kind& kind, const std::string& path, std::uint64_t b = 0,
+                        std::uint64_t c = 0) {
+    engine.tell(machine.id, machine.incarnation, kind, engine.trace.name(path), b, c);
+  };
+  for (const std::string& path : losses.truncations) tell(kTruncationLost, path);
+  for (const std::string& path : losses.attributes) tell(kAttributesLost, path);
+  for (const auto& [path, from, to] : losses.bytes) tell(kBytesLost, path, from, to - from);
+  for (const NameChange& change : losses.names) {
+    tell(kNameLost, change.removed, engine.trace.name(change.added));
   }
-  std::uint64_t seen = 0;
-  Attempts attempts;
-  machine.disk.lose_names([&](const NameChange& change) {
-    bool survives = temper == Temper::kEverythingSurvives;
-    if (has_journal) {
-      survives = seen++ < committed;
-    } else if (temper == Temper::kEachOnItsOwn) {
-      const std::uint64_t what = combine(hash_name(change.removed), hash_name(change.added));
-      const Key key = loss.with(what).with(attempts.next(what));
-      survives = engine.random.below(key.of("disk.survive_name"), 2) != 0;
-    }
-    if (!survives) {
-      engine.tell(machine.id, machine.incarnation, kNameLost, engine.trace.name(change.removed),
-                  engine.trace.name(change.added));
-    }
-    return survives;
-  });
+}
+
+void evict_by_chance(Engine& engine, Machine& machine) {
+  const Key key = Key("disk.evict").with(machine.id).with(machine.incarnation);
+  for (const auto& file : machine.disk.files()) {
+    if (!file->has_lost() || engine.random.below(key.with(file->key()), 2) == 0) continue;
+    file->evict_lost();
+    engine.tell(machine.id, machine.incarnation, disk_records::kEvicted,
+                engine.trace.name(machine.disk.path_of(*file)));
+  }
 }
 
 }  // namespace plumbline::sim

@@ -173,7 +173,7 @@ void Simulation::take_down(Machine& m, CrashKind kind) {
   m.release_armed = false;
   m.paused = false;
   if (kind == CrashKind::kPower) lose_power(*engine_, m);
-  if (kind == CrashKind::kProcess) m.disk.evict_lost();
+  if (kind == CrashKind::kProcess) evict_by_chance(*engine_, m);
   const OutsideScope outside;  // another node's code may have asked for this
   if (by_itself && on_halt_) on_halt_(m.id, m.halted);
   if (after_event_) after_event_(m.id);

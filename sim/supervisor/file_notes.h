@@ -2,51 +2,187 @@
 
 #include <cstdint>
 #include <string>
-#include <utility>
+#include <vector>
 
-#include "sim/supervisor/host_protocol.h"
+#include "sim/supervisor/note_encoding.h"
 
-namespace plumbline::programs::supervisor {
+// The notes of Note::Topic::kFiles. Paths are those of the simulated disk.
+//
+// An id numbers a file within one incarnation, from its Restore or Create until its Forget. Each
+// request gets one Done, unless the host ends first.
+namespace plumbline::programs::supervisor::file_note {
 
-// `id` numbers a file within one incarnation, and `text` is a path on the simulated disk. A note
-// about a directory has its path, and the id 0.
-enum class FileVerb : std::uint8_t {
-  // In both directions: the supervisor reports changes, and the simulator restores files at boot.
-  kCreate,   // id, text; a: the type, as in st_mode; bytes: durable contents, or a link's target
-  kLink,     // id, text
-  kWrite,    // id, bytes; a: the offset
-  kResize,   // id; a: the size
-  kReserve,  // id; a: the size up to which the file has space
-  kMode,     // id or text; a: st_mode; b: the flags of chattr
-  kOwner,    // id or text; a: the user; b: the group
-  kTime,     // id or text; a: of the last change, in nanoseconds
-
-  // To the simulator.
-  kPage,         // like kWrite, for a page of a mapping that may have changed
-  kRemove,       // text
-  kRename,       // text; bytes: the new path
-  kForget,       // id: the file has no name any more
-  kFull,         // id or text
-  kReadFailed,   // id; a: the offset
-  kWriteFailed,  // id; a: the offset; b: the size
-  kStrayWrite,   // text: the absolute path of a file that no loss of power reaches
-  // From here on, thread `b` waits for kDone.
-  kSync,  // id or text; a: 1 for fdatasync
-  kSyncAll,
-  kSyncServers,   // from a client; a: the server, or 0 for all
-  kBeforeRename,  // text
-  kAfterRename,   // text
-
-  // To the supervisor.
-  kDone,    // id: the thread; a: 1 if the call has failed
-  kSpace,   // a: the capacity in bytes; b: 1 if the disk is full
-  kErrors,  // of a million reads, `a` fail; of a million writes, `b`
+// A file by its id, or a directory by its path and the id 0.
+struct Target {
+  std::uint64_t id;
+  std::string path;
+};
+struct Extent {
+  std::int64_t from;
+  std::int64_t to;
+};
+struct Piece {
+  std::int64_t offset;
+  std::string bytes;
+};
+struct Attributes {
+  std::uint32_t mode;  // as in st_mode; 0 if a directory's is not known
+  std::uint32_t user;
+  std::uint32_t group;
+  std::uint32_t flags;  // of chattr
+  std::int64_t modified_ns;
+  std::uint64_t number;  // of its inode
+  std::vector<Extent> preallocated;
+};
+// What a sync names.
+struct Scope {
+  bool is_data_only = false;
+  std::int64_t from = 0;
+  std::int64_t to = INT64_MAX;
 };
 
-inline Note file_note(FileVerb verb, std::uint64_t id, std::string text = {}, std::int64_t a = 0,
-                      std::int64_t b = 0, std::string bytes = {}) {
-  return {Note::Topic::kFiles, static_cast<std::uint8_t>(verb), id, a, b, std::move(text),
-          std::move(bytes)};
-}
+// ---- To the simulator
 
-}  // namespace plumbline::programs::supervisor
+// The bytes of a symbolic link are its target. A file of O_TMPFILE has no path.
+struct Create {
+  Target file;
+  Attributes attributes;
+  std::string bytes;
+  bool is_of_machine;  // and so durable already
+};
+struct Link {
+  std::uint64_t id;
+  std::string path;
+};
+struct Remove {
+  std::string path;
+};
+struct Rename {
+  std::string from;
+  std::string to;
+  bool is_exchange;
+};
+// The file has no name, and no process has it open.
+struct Forget {
+  std::uint64_t id;
+};
+struct Write {
+  std::uint64_t id;
+  std::int64_t offset;
+  std::string bytes;
+};
+// A page of a mapping that may have changed.
+struct MappedPage {
+  std::uint64_t id;
+  std::int64_t offset;
+  std::string bytes;
+};
+struct Resize {
+  std::uint64_t id;
+  std::int64_t size;
+};
+struct Allocate {
+  std::uint64_t id;
+  std::int64_t size_min;
+};
+struct Punch {
+  std::uint64_t id;
+  Extent range;
+};
+struct ReplaceEnd {
+  std::uint64_t id;
+  std::int64_t offset;
+  std::int64_t size;
+  std::vector<Piece> pieces;
+};
+struct SetAttributes {
+  Target file;
+  Attributes attributes;
+};
+struct Touch {
+  Target file;
+  std::int64_t modified_ns;
+};
+struct SpaceUsed {
+  std::int64_t bytes;
+};
+struct NoSpace {
+  Target file;
+};
+struct ReadFailed {
+  std::uint64_t id;
+  std::int64_t offset;
+};
+struct WriteFailed {
+  std::uint64_t id;
+  std::int64_t offset;
+  std::int64_t size;
+};
+// To a file that no loss of power reaches.
+struct StrayWrite {
+  std::string absolute_path;
+};
+
+// ---- Requests to the simulator
+
+struct Sync {
+  Target file;
+  Scope scope;
+  std::uint64_t request = 0;
+};
+struct SyncAll {
+  std::uint64_t request = 0;
+};
+// From a client.
+struct SyncServers {
+  std::int64_t server;  // or 0 for all
+  std::uint64_t request = 0;
+};
+// Lets the time of one write pass. A fault with this trigger may strike before.
+struct Wait {
+  Target file;
+  std::string moment;  // may be empty
+  std::uint64_t request = 0;
+};
+// Drops the pages of failed syncs from the cache.
+struct Evict {
+  std::uint64_t id;
+  std::uint64_t request = 0;
+};
+
+using ToSimulator =
+    Vocabulary<Note::Topic::kFiles, Create, Link, Remove, Rename, Forget, Write, MappedPage, Resize,
+               Allocate, Punch, ReplaceEnd, SetAttributes, Touch, SpaceUsed, NoSpace, ReadFailed,
+               WriteFailed, StrayWrite, Sync, SyncAll, SyncServers, Wait, Evict>;
+
+// ---- To the supervisor
+
+// The first note of a server. Its Restore and Link notes follow, parents first.
+struct Mount {
+  std::uint64_t order_of_names;  // a seed that is the same for each start
+};
+struct Restore {
+  std::uint64_t id;  // 0 for a directory
+  std::string path;
+  Attributes attributes;
+  std::int64_t size;
+  std::vector<Extent> written;
+  std::vector<Piece> pieces;  // all other bytes are zeros
+  bool has_lost_pages;
+};
+struct Condition {
+  std::int64_t capacity;
+  bool is_full;
+  std::uint32_t read_error_ppm;
+  std::uint32_t write_error_ppm;
+  bool operator==(const Condition&) const = default;
+};
+struct Done {
+  std::uint64_t request;
+  bool has_failed;
+  std::vector<Piece> evicted;  // what the disk has in place of these pages
+};
+
+using ToSupervisor = Vocabulary<Note::Topic::kFiles, Mount, Restore, Link, Condition, Done>;
+
+}  // namespace plumbline::programs::supervisor::file_note

@@ -23,10 +23,6 @@ struct Note {
 
   Topic topic = Topic::kProcesses;
   std::uint8_t verb = 0;
-  std::uint64_t id = 0;
-  std::int64_t a = 0;
-  std::int64_t b = 0;
-  std::string text = {};
   std::string bytes = {};
 };
 

@@ -25,6 +25,7 @@ struct Event {
     kExec,   // `process`, a child of vfork, calls exec or ends
     kReady,  // on a host: a descriptor of the thread `process` is ready
     kChild,  // on a host: a process ends
+    kAio,    // an event in the context `address` of `process`
     kNote,   // a note about `address` from the simulator; `process` is its topic
   };
   Kind kind = kNone;

@@ -190,7 +190,7 @@ TEST(DiskDurability, ARemovedNameMayComeBackUntilItsDirectoryIsSynced) {
   EXPECT_EQ(seen, (std::set<std::string>{"(none)", "x"}));
 }
 
-TEST(DiskDurability, AnUnsyncedSizeSurvivesOrNot) {
+TEST(DiskDurability, AnUnsyncedSizeSurvivesInWholeOrInPart) {
   std::set<std::size_t> sizes;
   for (std::uint64_t seed = 1; seed <= kDisks; ++seed) {
     OneDisk one(seed);
@@ -199,7 +199,7 @@ TEST(DiskDurability, AnUnsyncedSizeSurvivesOrNot) {
     one.power_cycle();
     sizes.insert(one.content("f").size());
   }
-  EXPECT_EQ(sizes, (std::set<std::size_t>{4, 10}));
+  EXPECT_EQ(sizes, (std::set<std::size_t>{4, 5, 6, 7, 8, 9, 10}));
 }
 
 // What is written while a sync is under way is not covered by it.
@@ -241,6 +241,7 @@ TEST(DurableImage, ShowsOnlyWhatIsCertainToSurvive) {
 }
 
 TEST(DiskFault, AFailedSyncForgetsWhatItDidNotWrite) {
+  std::set<bool> is_evicted;
   std::set<std::string> durable;
   for (std::uint64_t seed = 1; seed <= kDisks; ++seed) {
     OneDisk one(seed);
@@ -255,13 +256,15 @@ TEST(DiskFault, AFailedSyncForgetsWhatItDidNotWrite) {
     file.reset();
     const std::string certain = one.durable("f");
     one.simulation.kill(kOne);
-    EXPECT_EQ(OneDisk::content(*one.simulation.current_image(kOne), "f"), certain)
-        << "the next process finds what the disk holds";
+    const std::string found = OneDisk::content(*one.simulation.current_image(kOne), "f");
+    EXPECT_TRUE(found == certain || found == std::string(1'024, 'n'));
+    if (certain != std::string(1'024, 'n')) is_evicted.insert(found == certain);
     one.power_cycle();
     EXPECT_EQ(one.content("f"), certain);
     durable.insert({one.content("f")[0], one.content("f")[1'023]});
   }
   EXPECT_EQ(durable, (std::set<std::string>{"oo", "on", "no", "nn"}));
+  EXPECT_EQ(is_evicted.size(), 2U) << "the next process finds the disk's bytes, or the cache's";
 }
 
 TEST(DiskFault, CallErrorsPreferARareCallToARepeatedOne) {

@@ -6,13 +6,17 @@
 #include <functional>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "sim/crash_states.h"
 #include "tests/sim/script_node.h"
 
 namespace plumbline::sim {
 namespace {
 
 using Outcomes = std::set<std::string>;
+
+constexpr FileSystem::Scope kData{.is_data_only = true};
 
 struct Mounted {
   FileSystem files;
@@ -22,15 +26,18 @@ struct Mounted {
 
   Name put(const std::string& path, const std::string& bytes) {
     Name file = files.create(path, /*is_directory=*/false);
-    files.write(file, path, 0, bytes);
+    if (!bytes.empty()) files.write(file, path, 0, bytes);
     return file;
   }
   Name put_synced(const std::string& path, const std::string& bytes) {
     Name file = put(path, bytes);
-    EXPECT_TRUE(files.sync(yield, file, path, /*is_data_only=*/true).ok());
+    files.sync_all(yield);
     return file;
   }
-  void let_pass(Duration time) { world.tasks.sleep_until(yield, world.clock.now() + time); }
+  void sync(const std::string& path, FileSystem::Scope scope = {}) {
+    const Name name = path.empty() ? Name{} : files.state().names().at(path);
+    EXPECT_TRUE(files.sync(yield, name, path, scope).ok());
+  }
 };
 
 // Such as "f:2a1b " for a file f with the bytes "aab".
@@ -49,28 +56,60 @@ std::string describe_files(const DiskState& disk) {
   return text;
 }
 
-Outcomes after_power_loss(const std::function<void(Mounted&)>& work) {
-  Outcomes outcomes;
-  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    Simulation simulation({.seed = seed});
-    add_started(simulation, 1, [&](World& world) {
-      world.tasks.spawn("work", [&](Yield& yield) {
-        Mounted mounted{FileSystem(world), world, yield, simulation};
-        work(mounted);
-      });
+using Work = std::function<void(Mounted&)>;
+
+void run_work(Simulation& simulation, const Work& work) {
+  add_started(simulation, 1, [&](World& world) {
+    world.tasks.spawn("work", [&](Yield& yield) {
+      Mounted mounted{FileSystem(world), world, yield, simulation};
+      work(mounted);
     });
-    simulation.run_for(seconds(100));
+  });
+  simulation.run_for(seconds(1000));
+}
+
+Outcomes drawn_outcomes(const Work& work, FileSystemRules rules = FileSystemRules::kLinux) {
+  Outcomes outcomes;
+  for (std::uint64_t seed = 1; seed <= 400; ++seed) {
+    Simulation simulation({.seed = seed, .disk = {.file_system = rules}});
+    run_work(simulation, work);
     simulation.power_loss(kOne);
     outcomes.insert(describe_files(simulation.disk(kOne)));
   }
   return outcomes;
 }
 
-TEST(FileSystem, AppendedBytesSurviveAsAPrefixWithoutHoles) {
+Outcomes all_outcomes(const Work& work, FileSystemRules rules) {
+  Simulation simulation({.disk = {.file_system = rules}});
+  run_work(simulation, work);
+  Outcomes outcomes;
+  for_each_crash_state(simulation.disk(kOne), [&](const DiskState& disk) {
+    outcomes.insert(describe_files(disk));
+    return true;
+  });
+  return outcomes;
+}
+
+Outcomes under_posix(const Work& work) { return all_outcomes(work, FileSystemRules::kPosix); }
+
+// Seeds reach each of them.
+Outcomes after_power_loss(const Work& work) {
+  Outcomes outcomes = all_outcomes(work, FileSystemRules::kLinux);
+  EXPECT_EQ(drawn_outcomes(work), outcomes);
+  return outcomes;
+}
+
+TEST(FileSystem, ASizeCanSurviveWithoutItsBytes) {
+  const auto work = [](Mounted& m) { m.files.write(m.put_synced("f", "aa"), "f", 2, "bbb"); };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:2a ", "f:2a3_ ", "f:2a3b "}));
+}
+
+TEST(FileSystem, AnAppendCanEndAtTheBorderOfAPage) {
   const auto work = [](Mounted& m) {
-    m.files.write(m.put_synced("f", "aa"), "f", 2, std::string(9000, 'b'));
+    m.files.write(m.put_synced("f", std::string(4090, 'a')), "f", 4090, std::string(10, 'b'));
   };
-  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:2a ", "f:2a4094b ", "f:2a8190b ", "f:2a9000b "}));
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:4090a ", "f:4090a6_ ", "f:4090a6b ", "f:4090a10_ ",
+                                              "f:4090a6b4_ ", "f:4090a6_4b ", "f:4090a10b "}));
 }
 
 TEST(FileSystem, OverwrittenSectorsSurviveWholeAndInAnyOrder) {
@@ -78,6 +117,14 @@ TEST(FileSystem, OverwrittenSectorsSurviveWholeAndInAnyOrder) {
     m.files.write(m.put_synced("f", std::string(600, 'a')), "f", 0, std::string(600, 'b'));
   };
   EXPECT_EQ(after_power_loss(work), (Outcomes{"f:600a ", "f:512a88b ", "f:512b88a ", "f:600b "}));
+}
+
+TEST(FileSystem, ASectorCanKeepAnyOfItsVersions) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put_synced("f", "a");
+    for (const char* bytes : {"b", "c"}) m.files.write(file, "f", 0, bytes);
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1a ", "f:1b ", "f:1c "}));
 }
 
 TEST(FileSystem, NamesSurviveInTheirOrder) {
@@ -95,29 +142,42 @@ TEST(FileSystem, AnAppendSurvivesOnlyWithTheNamesBeforeIt) {
     m.put("g", "");
     m.files.write(file, "f", 1, "b");
     m.simulation.crash_in_disk_call(kOne, CrashKind::kPower);
-    static_cast<void>(m.files.sync(m.yield, file, "f", /*is_data_only=*/true));
+    static_cast<void>(m.files.sync(m.yield, file, "f", kData));
   };
-  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1a ", "f:1a g: ", "f:1a1b g: "}));
+  EXPECT_EQ(drawn_outcomes(work), (Outcomes{"f:1a ", "f:1a g: ", "f:1a1_ g: ", "f:1a1b g: "}));
 }
 
-TEST(FileSystem, ASyncThatFillsAHoleCommitsAllNames) {
+TEST(FileSystem, ASyncThatFillsAHoleCommitsOnlyTheNamesBeforeTheWrite) {
   const auto work = [](Mounted& m) {
     const Name file = m.put("f", "");
     m.files.resize(file, "f", 9);
     m.put("g", "");
     m.files.write(file, "f", 0, "b");
-    EXPECT_TRUE(m.files.sync(m.yield, file, "f", /*is_data_only=*/true).ok());
+    m.put("h", "");
+    m.sync("f", kData);
   };
-  EXPECT_EQ(after_power_loss(work), Outcomes{"f:1b8_ g: "});
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1b8_ g: ", "f:1b8_ g: h: "}));
 }
 
-TEST(FileSystem, AReplacedFileIsOldOrNewButNeverEmpty) {
+TEST(FileSystem, ARenameFlushesNothing) {
   const auto work = [](Mounted& m) {
     m.put_synced("f", "a");
     m.put("t", "b");
     m.files.rename("t", "f");
+    m.sync("");
   };
-  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1a ", "f:1a t:1b ", "f:1b "}));
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f: ", "f:1_ ", "f:1b "}));
+}
+
+TEST(FileSystem, ASyncedFileReplacesAnotherWhole) {
+  const auto work = [](Mounted& m) {
+    m.put_synced("f", "a");
+    m.put("t", "b");
+    m.sync("t", kData);
+    m.files.rename("t", "f");
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1a t:1b ", "f:1b "}));
+  EXPECT_EQ(under_posix(work), (Outcomes{"f:1a ", "f:1a t:1b ", "f:1b "}));
 }
 
 TEST(FileSystem, ASyncOfOverwrittenDataCommitsNoNames) {
@@ -125,9 +185,101 @@ TEST(FileSystem, ASyncOfOverwrittenDataCommitsNoNames) {
     const Name file = m.put_synced("f", "a");
     m.put("g", "");
     m.files.write(file, "f", 0, "b");
-    EXPECT_TRUE(m.files.sync(m.yield, file, "f", /*is_data_only=*/true).ok());
+    m.sync("f");
   };
   EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1b ", "f:1b g: "}));
+}
+
+TEST(FileSystem, OnlyAFullSyncCommitsTheRenameOfItsFile) {
+  const auto work = [](FileSystem::Scope scope) {
+    return [scope](Mounted& m) {
+      m.put_synced("f", "a");
+      m.files.rename("f", "g");
+      m.sync("g", scope);
+    };
+  };
+  EXPECT_EQ(after_power_loss(work(kData)), (Outcomes{"f:1a ", "g:1a "}));
+  EXPECT_EQ(after_power_loss(work({})), Outcomes{"g:1a "});
+  EXPECT_EQ(under_posix(work({})), (Outcomes{"f:1a ", "g:1a "}));
+}
+
+TEST(FileSystem, ASyncOfAFolderCommitsNoLaterChangeElsewhere) {
+  const auto work = [](Mounted& m) {
+    m.files.create("d", /*is_directory=*/true);
+    m.put("d/f", "");
+    m.put("g", "");
+    m.sync("d");
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"d: d/f: ", "d: d/f: g: "}));
+  EXPECT_EQ(under_posix(work), (Outcomes{"", "g: ", "d: d/f: ", "d: d/f: g: "}));
+}
+
+TEST(FileSystem, ASyncOfARangeLeavesOtherPagesUnsynced) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put_synced("f", std::string(4097, 'a'));
+    m.files.write(file, "f", 4095, "bb");
+    m.sync("f", {.is_data_only = true, .from = 4096, .to = 4097});
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:4096a1b ", "f:4095a2b "}));
+}
+
+TEST(FileSystem, ATruncationIsLostWholeOrSurvivesWhole) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put_synced("f", "aaa");
+    m.files.resize(file, "f", 0);
+    m.files.write(file, "f", 0, "b");
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:3a ", "f: ", "f:1_ ", "f:1b "}));
+  EXPECT_TRUE(under_posix(work).contains("f:1a "));
+}
+
+TEST(FileSystem, AllocatingSpaceCommitsNoRemoval) {
+  const auto work = [](Mounted& m) {
+    m.put("f", "a");
+    const Name other = m.put_synced("g", "");
+    m.files.remove("f");
+    m.files.allocate(other, "g", 9);
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1a g: ", "g: ", "g:9_ "}));
+}
+
+TEST(FileSystem, AFileWithoutANameIsNotSyncedByItsLink) {
+  const auto work = [](Mounted& m) {
+    m.files.link("f", m.put("", "a"));
+    m.sync("");
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f: ", "f:1_ ", "f:1a "}));
+}
+
+TEST(FileSystem, AnExchangeOfNamesIsOneChange) {
+  const auto work = [](Mounted& m) {
+    m.files.create("d", /*is_directory=*/true);
+    m.put("d/x", "b");
+    m.put_synced("f", "a");
+    m.files.rename("d", "f", /*is_exchange=*/true);
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"d: d/x:1b f:1a ", "d:1a f: f/x:1b "}));
+}
+
+TEST(FileSystem, AMovedEndIsOldOrNew) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put_synced("f", std::string(4096, 'a') + "bb");
+    m.files.replace_end(file, "f", 0, 2, {{0, "bb"}});
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:4096a2b ", "f:2b "}));
+}
+
+TEST(FileSystem, AModeCanBeLost) {
+  Simulation simulation({});
+  run_work(simulation, [](Mounted& m) {
+    m.files.change_attributes(m.put_synced("f", ""), "f", {.mode = 0600});
+  });
+  std::set<std::uint32_t> modes;
+  for_each_crash_state(simulation.disk(kOne), [&](const DiskState& disk) {
+    modes.insert(disk.names().at("f").attributes->mode);
+    return true;
+  });
+  EXPECT_EQ(modes, (std::set<std::uint32_t>{0, 0600}));
 }
 
 TEST(FileSystem, BytesThatWereCutOffDuringASyncDoNotReturn) {
@@ -137,29 +289,58 @@ TEST(FileSystem, BytesThatWereCutOffDuringASyncDoNotReturn) {
       m.files.resize(file, "f", 3);
       m.files.resize(file, "f", 5000);
     });
-    EXPECT_TRUE(m.files.sync(m.yield, file, "f", /*is_data_only=*/false).ok());
+    m.sync("f");
   };
-  EXPECT_EQ(after_power_loss(work), Outcomes{"f:3a4997_ "});
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:3a ", "f:3a4093_ ", "f:3a4997_ "}));
 }
 
-TEST(FileSystem, WriteBackSavesAllNamesAndOldBytes) {
+TEST(FileSystem, BytesThatArriveDuringASyncAreNotCovered) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put("f", "a");
+    m.world.tasks.spawn("append", [&](Yield&) { m.files.write(file, "f", 1, "b"); });
+    m.sync("f");
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1a ", "f:1a1_ ", "f:1a1b "}));
+}
+
+TEST(FileSystem, WriteBackSavesWhatWasUnsyncedAtTheOneBefore) {
   const auto work = [](Mounted& m) {
     m.put("f", "a");
-    m.let_pass(FileSystem::kDirtyMax);
-    m.put("g", "b");
+    m.files.write_back();
+    m.put("g", "");
     m.files.write_back();
   };
-  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1a g: ", "f:1a g:1b "}));
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1a ", "f:1a g: "}));
 }
 
 TEST(FileSystem, ASecondSyncDoesNotRepairAFailedOne) {
   const auto work = [](Mounted& m) {
     const Name file = m.put("f", "a");
     m.simulation.set_disk_faults(kOne, {.sync_error_ppm = 1'000'000});
-    EXPECT_FALSE(m.files.sync(m.yield, file, "f", /*is_data_only=*/false).ok());
-    EXPECT_TRUE(m.files.sync(m.yield, file, "f", /*is_data_only=*/false).ok());
+    EXPECT_FALSE(m.files.sync(m.yield, file, "f", {}).ok());
+    m.sync("f");
   };
-  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1_ ", "f:1a "}));
+  EXPECT_EQ(drawn_outcomes(work), (Outcomes{"f:1_ ", "f:1a "}));
+}
+
+TEST(FileSystem, UnderPosixTheEntriesOfARenamedFolderNeedItsOwnSync) {
+  const auto work = [](const std::vector<std::string>& synced) {
+    return [synced](Mounted& m) {
+      m.files.create("d", /*is_directory=*/true);
+      m.put("d/f", "");
+      m.files.rename("d", "e");
+      for (const std::string& folder : synced) m.sync(folder);
+    };
+  };
+  EXPECT_EQ(under_posix(work({""})), (Outcomes{"e: ", "e: e/f: "}));
+  EXPECT_EQ(under_posix(work({"", "e"})), Outcomes{"e: e/f: "});
+  EXPECT_EQ(under_posix(work({"e", ""})), Outcomes{"e: e/f: "});
+}
+
+TEST(FileSystem, UnderPosixAFileCanEndAnywhere) {
+  const auto work = [](Mounted& m) { m.files.write(m.put_synced("f", "a"), "f", 1, "bb"); };
+  EXPECT_TRUE(drawn_outcomes(work, FileSystemRules::kPosix).contains("f:1a1b "));
+  EXPECT_FALSE(after_power_loss(work).contains("f:1a1b "));
 }
 
 }  // namespace

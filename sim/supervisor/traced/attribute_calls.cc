@@ -1,3 +1,7 @@
+// Changes of modes, owners, times and flags.
+//
+// Invariant: the kernel checks each call and stores the mode; the record has all the rest.
+
 #include <fcntl.h>
 #include <sys/syscall.h>
 
@@ -25,7 +29,7 @@ std::optional<RealFile> attempt_change(Mirror& mirror, Thread& thread, const Cal
 
 void change_mode(Mirror& mirror, Thread& thread, const Call& call, const PathArgument& where) {
   if (const auto file = attempt_change(mirror, thread, call, where))
-    mirror.send(FileVerb::kMode, *file, file->status.st_mode, file->record->flags);
+    mirror.report_attributes(*file);
 }
 
 void change_owner(Mirror& mirror, Thread& thread, const Call& call, const PathArgument& where) {
@@ -34,7 +38,7 @@ void change_owner(Mirror& mirror, Thread& thread, const Call& call, const PathAr
   if (!file) return;
   if (call.int_arg(user) != -1) file->record->user = call.int_arg(user);
   if (call.int_arg(group) != -1) file->record->group = call.int_arg(group);
-  mirror.send(FileVerb::kOwner, *file, file->record->user, file->record->group);
+  mirror.report_attributes(*file);
 }
 
 // Of the call's two times, the second is that of the last change.
@@ -46,11 +50,14 @@ void change_time(Mirror& mirror, Thread& thread, const Call& call, const PathArg
                        : call.number == SYS_utimensat
                            ? thread.load<timespec>(times + sizeof(timespec)).tv_nsec
                            : 0;
+  mirror.program.scheduler.count_progress();
+  if (special == UTIME_OMIT) return;
   if (special == UTIME_NOW) return mirror.touch(*file);
   constexpr time_t kSecondsMax = INT64_MAX / kSecond - 1;
   const timespec& time = file->status.st_mtim;
-  if (special != UTIME_OMIT)
-    mirror.touch(*file, std::clamp<time_t>(time.tv_sec, 0, kSecondsMax) * kSecond + time.tv_nsec);
+  file->record->modified = std::clamp<time_t>(time.tv_sec, 0, kSecondsMax) * kSecond + time.tv_nsec;
+  mirror.report_attributes(*file);
+  if (mirror.has_inotify) mirror.program.scheduler.wake({Event::kFiles});
 }
 
 bool handle_flags(Mirror& mirror, Thread& thread, const Call& call) {
@@ -66,7 +73,8 @@ bool handle_flags(Mirror& mirror, Thread& thread, const Call& call) {
   } else {
     const auto flags = thread.load<unsigned>(call.args[2]);
     if (flags & ~kFlagsWithModel) return false;
-    mirror.send(FileVerb::kMode, file, file.status.st_mode, file.record->flags = flags);
+    file.record->flags = flags;
+    mirror.report_attributes(file);
   }
   thread.answer(0);
   return true;

@@ -85,8 +85,6 @@ DiskRoots mount_disk(const Host& host) {
   const std::string disk = folder_of_host(host.node) + "/";
   for (const fs::path& old : std::set<fs::path>(fs::directory_iterator(disk), {}))
     fs::remove_all(old);
-  fs::create_directory(disk + "tmp");
-  fs::permissions(disk + "tmp", fs::perms::all | fs::perms::sticky_bit);
   DiskRoots roots = {{disk, ""}};
   for (const auto& [folder, real] : open_own_folders(host)) {
     mount_own_view(folder, real, fmt::format("{}layers/{}", disk, roots.size()));

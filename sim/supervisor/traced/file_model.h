@@ -29,15 +29,33 @@ RealFile find_file(const Program& program, const Thread& thread, const Call& cal
 // name_calls.cc: creates, renames and removes files.
 bool handle_name_call(Mirror& mirror, Thread& thread, const Call& call);
 
-// content_calls.cc: writes, sizes and syncs.
+// folder_calls.cc: getdents64.
+void list_folder(Mirror& mirror, Thread& thread, const Call& call);
+
+// content_calls.cc: reads, writes, syncs and O_DIRECT.
 bool handle_content_call(Mirror& mirror, Thread& thread, const Call& call);
+// REQUIRES: `file` is borrowed from a thread.
+void set_direct(Mirror& mirror, const RealFile& file, bool is_direct);
+
+// copy_calls.cc: sendfile, splice and their kin.
+bool handle_copy_call(Mirror& mirror, Thread& thread, const Call& call);
+
+// size_calls.cc: truncate and fallocate.
+bool handle_size_call(Mirror& mirror, Thread& thread, const Call& call);
+// REQUIRES: the file is on the disk.
+void punch_hole(Mirror& mirror, const RealFile& file, off_t from, off_t to);
+
+// mapping_calls.cc: shared mappings.
+using ReadOnlyMappings = std::map<Word, Word>;  // the end by the start, of any process so far
+bool handle_mapping_call(Mirror& mirror, ReadOnlyMappings& read_only, Thread& thread,
+                         const Call& call);
 
 // attribute_calls.cc: changes of modes, owners, times and flags.
 bool handle_attribute_call(Mirror& mirror, Thread& thread, const Call& call);
 
 // stat_calls.cc: stat and statfs, without the numbers that differ between runs.
 struct ShownNumbers {
-  explicit ShownNumbers(const Host& host);
+  explicit ShownNumbers(const Mirror& mirror);
 
   std::map<dev_t, dev_t> devices;
   dev_t last_virtual_device = 0;  // up to this one, real times say nothing about contents

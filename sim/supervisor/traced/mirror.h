@@ -8,123 +8,147 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
+#include <utility>
 
 #include "sim/supervisor/file_notes.h"
-#include "sim/supervisor/traced/descriptor.h"
 #include "sim/supervisor/traced/disk_mounts.h"
+#include "sim/supervisor/traced/disk_space.h"
 #include "sim/supervisor/traced/host.h"
+#include "sim/supervisor/traced/real_file.h"
 
 namespace plumbline::programs::supervisor {
 
-inline constexpr std::int64_t kBlockBytes = 4096;
-inline std::int64_t round_to_blocks(std::int64_t size) {
-  return (size + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
-}
-
-// What the kernel cannot store about a file that the run has created or changed.
-struct FileRecord {
-  unsigned user = 0;
-  unsigned group = 0;
-  Nanos modified = Nanos{1'700'000'000} * 1'000'000'000;  // before the start of each run
-  unsigned flags = 0;                                     // of chattr
-  std::int64_t node = 0;                                  // whose end removes the record
-  std::uint64_t id = 0;                                   // in the notes of that node
-  std::int64_t reserved = 0;                              // bytes of its disk
-};
-
-// A file or a directory, during one call.
-struct RealFile {
-  explicit RealFile(int descriptor);
-  bool exists() const { return status.st_mode != 0; }
-  // Its absolute path; empty if it has none.
-  std::string path() const;
-
-  Descriptor handle;
-  struct stat status {};
-  FileRecord* record = nullptr;
-};
-
-RealFile find_file(const std::string& path, bool follows_link = true);
-FileRecord* find_record(const struct stat& file);
-FileRecord& add_record(RealFile& file);
-std::string read_bytes(const Descriptor& file, std::int64_t offset, std::int64_t size_max);
-
 // Reports the changes of a host's files to its simulated disk. For a file that is not on that disk,
 // such as one in /run, its functions only keep the record.
+//
+// Invariants:
+// - After each call, the disk's cache has the names and bytes of the real files, except for pages
+//   that a mapping has changed since their last report.
+// - A file keeps its id, its number and its space while it has a name or a process has it open.
 class Mirror {
  public:
+  using Then = std::function<void(const file_note::Done&)>;
+
   explicit Mirror(Host& host);
   ~Mirror();
   Mirror(const Mirror&) = delete;
   Mirror& operator=(const Mirror&) = delete;
 
   void take(const Note& note);
+  template <class FileNote>
+  void send(const FileNote& note) {
+    host.notes.push_back(file_note::ToSimulator::encode(note));
+  }
+  // At the end of a step.
+  void report_space();
+
   std::optional<std::string> name_on_disk(const RealFile& file) const;
   bool is_below_disk(const std::string& path) const {
     return disk_path_of(roots_, path).has_value();
   }
   bool is_on_disk(const RealFile& file) const;
   std::uint64_t id_of(const RealFile& file) const;
+  // REQUIRES: is_on_disk(file).
+  file_note::Target target_of(const RealFile& file) const;
+  const DiskRoots& roots() const { return roots_; }
+  std::uint64_t order_of_names() const { return order_of_names_; }
 
+  // For a file that the program has just made in `folder`, with its record.
+  void report_new(RealFile& file, const RealFile& folder);
   // Gives the file a record. If the disk should have the file but does not, it gets all its bytes.
   void track(RealFile& file);
-  void send(FileVerb verb, const RealFile& file, std::int64_t a = 0, std::int64_t b = 0,
-            std::string bytes = {});
-  // Sets the time of the last change; by default, to now.
-  void touch(RealFile& file, std::optional<Nanos> time = {});
+  void report_attributes(const RealFile& file);
+  // Sets the time of the last change to now.
+  void touch(RealFile& file);
+  void report_write(RealFile& file, std::int64_t offset, std::string bytes);
   void report_size(RealFile& file, std::int64_t size);
-  // After one of the file's names has been removed.
+  // After one of the file's names has been removed. `file` is from before that.
   void release(const RealFile& file);
 
-  std::int64_t capacity() const { return capacity_; }
-  std::int64_t free_bytes() const;
-  // The size to which the file can grow.
-  std::int64_t size_max(const RealFile& file) const;
-  void reserve(const RealFile& file, std::int64_t size);
-  void free_after(const RealFile& file, std::int64_t size);
+  std::int64_t free_bytes();
+  // How many bytes of [from, to) fit, counted from the first.
+  std::int64_t count_fitting(const RealFile& file, std::int64_t from, std::int64_t to);
   // Throws ENOSPC unless `fits`.
   void require_space(const RealFile& file, bool fits);
+  bool may_fail_reads() const { return read_error_ppm_ > 0; }
   bool draws_error(bool is_write);
 
-  // The thread waits for the simulator's answer, also if a signal arrives. Then `next` runs, or the
-  // call fails with EIO.
-  void ask(Thread& thread, Note note, std::function<void()> next = {});
-  void sync(Thread& thread, const RealFile& file, bool is_data_only = false);
-  void sync_all(Thread& thread);
+  // `then` runs at the start of a later step, outside of any thread.
+  template <class Request>
+  void request(Request note, Then then) {
+    note.request = ++last_request_;
+    requests_.emplace(note.request, std::move(then));
+    send(note);
+  }
+  // The running thread waits, also if a signal arrives, until the result is called. Then `next`
+  // runs in its turn.
+  Then hold(Thread& thread, Then next = {});
+  template <class Request>
+  void ask(Thread& thread, Request note, Then next = {}) {
+    request(std::move(note), hold(thread, std::move(next)));
+  }
 
-  // No call shows a write to a mapping. So from now on, each sync looks for changed pages.
+  // A failure reaches each descriptor of the file; see take_sync_error().
+  // REQUIRES: is_on_disk(file).
+  void request_sync(const RealFile& file, const file_note::Scope& scope, Then then);
+  // Lets the thread's call wait for the sync, and fail with EIO.
+  void sync(Thread& thread, const RealFile& file, const file_note::Scope& scope = {},
+            int descriptor = -1);
+  void sync_all(Thread& thread);
+  // Lets the real file show the disk's bytes where a sync has failed. REQUIRES: id_of(file) != 0.
+  void request_eviction(const RealFile& file, Then then);
+
+  // No call shows a write to a mapping. So from now on, the pages of a range are compared with
+  // those of the disk before each change or sync of that range.
   void watch_pages(const RealFile& file);
   bool watches_pages() const { return !mapped_.empty(); }
+  void report_pages(const RealFile& file, std::int64_t from = 0, std::int64_t to = INT64_MAX);
   void report_all_pages();
+  // A file that is mapped or has no name, by the number of its real inode.
+  RealFile find_held(ino_t inode) const;
   // Before the host ends: reports the mapped files that are not on its disk as written.
   void report_stray_mappings();
 
   Host& host;
   Program& program;
+  DiskSpace space;
   bool has_inotify = false;
+  bool has_direct_files = false;
 
  private:
-  struct Mapped {
-    Descriptor file;
+  // The supervisor's only own descriptor of a file that is mapped, or has no name.
+  struct Held {
+    RealFile file;
     std::map<std::int64_t, std::uint64_t> hashes = {};  // of pages that the disk has, by offset
   };
 
-  void restore(const Note& note);
+  void on(const file_note::Mount& mount) { order_of_names_ = mount.order_of_names; }
+  void on(const file_note::Restore& restore);
+  void on(const file_note::Link& link);
+  void on(const file_note::Condition& condition);
+  void on(const file_note::Done& done);
+
+  void enter(RealFile& file, const std::string& name, const RealFile& folder, bool is_of_machine);
+  Held& hold_open(const RealFile& file);
+  void forget_closed_files();
   // Whether a server's file is neither on its disk nor in its shared memory.
   bool is_stray(const RealFile& file) const;
-  void report_pages(std::uint64_t id, Mapped& mapped);
+  void report_changes(std::uint64_t id, std::int64_t from, std::int64_t to);
 
   DiskRoots roots_;
   dev_t shared_memory_;
+  std::uint64_t order_of_names_ = 0;
   std::map<std::uint64_t, std::string> restored_;  // paths by id
   std::uint64_t last_id_ = 0;
-  std::map<std::uint64_t, Mapped> mapped_;  // by id
+  // By id. Each of `mapped_` and `nameless_` is in `held_`.
+  std::map<std::uint64_t, Held> held_;
+  std::set<std::uint64_t> mapped_;
+  std::set<std::uint64_t> nameless_;
   std::set<std::string> stray_mappings_;
-  std::set<ThreadId> failed_;  // whose answer is an error
-  std::int64_t capacity_ = 0;
-  std::int64_t used_ = 0;
-  bool is_full_ = false;
+  std::map<std::uint64_t, Then> requests_;
+  std::uint64_t last_request_ = 0;
+  bool has_failed_syncs_ = false;
+  std::int64_t reported_space_ = -1;
   std::uint64_t read_error_ppm_ = 0;
   std::uint64_t write_error_ppm_ = 0;
 };

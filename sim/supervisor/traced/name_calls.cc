@@ -1,8 +1,13 @@
+// Calls that create, rename and remove files.
+//
+// Invariant: the kernel makes the change, and the disk gets its note before any thread runs again.
+
 #include <fcntl.h>
 #include <sys/syscall.h>
+#include <sys/un.h>
 
 #include <cerrno>
-#include <filesystem>
+#include <cstring>
 #include <optional>
 #include <string>
 
@@ -12,11 +17,6 @@
 
 namespace plumbline::programs::supervisor {
 namespace {
-
-RealFile find_parent(std::string path) {
-  while (path.ends_with('/')) path.pop_back();
-  return find_file(std::filesystem::path(path).parent_path());
-}
 
 void log_read_only(Program& program, const std::string& path) {
   warn_once(program,
@@ -33,22 +33,22 @@ void log_if_of_machine(Program& program, const RealFile& file, const std::string
 // The last step of each change of a name, because the thread may have to wait.
 void change_folder(Mirror& mirror, Thread& thread, const std::string& path) {
   RealFile folder = find_parent(path);
+  mirror.program.scheduler.count_progress();
   if (!folder.exists()) return;
   mirror.touch(folder);
   if (folder.record->flags & (FS_SYNC_FL | FS_DIRSYNC_FL)) mirror.sync(thread, folder);
 }
 
-void report_new(Mirror& mirror, Thread& thread, RealFile& file) {
-  const std::string path = file.path();
-  const RealFile folder = find_parent(path);
-  const FileRecord above = folder.record != nullptr ? *folder.record : FileRecord{};
+void report_new(Mirror& mirror, Thread& thread, RealFile& file, const RealFile& folder) {
+  static const FileRecord of_machine;
+  const FileRecord& above = folder.record != nullptr ? *folder.record : of_machine;
   add_record(file) = {
       .user = thread.settings.user.effective,
       .group = folder.status.st_mode & S_ISGID ? above.group : thread.settings.group.effective,
       .flags = above.flags};
-  mirror.track(file);
+  mirror.report_new(file, folder);
   mirror.touch(file);
-  change_folder(mirror, thread, path);
+  if (file.status.st_nlink > 0) change_folder(mirror, thread, file.path());
 }
 
 bool open_file(Mirror& mirror, Thread& thread, const Call& call) {
@@ -61,19 +61,22 @@ bool open_file(Mirror& mirror, Thread& thread, const Call& call) {
   if (old.exists() && !has_no_name &&
       (!S_ISREG(old.status.st_mode) || old.path().starts_with("/proc/")))
     return false;
-  // Before Linux 6.6, a file in memory refuses O_DIRECT. The flag makes nothing durable.
-  const long descriptor = thread.complete(call.with(2, flags & ~Word{O_DIRECT}));
-  if (descriptor == -EROFS) log_read_only(mirror.program, thread.read_text(call.args[1]));
-  if (descriptor < 0) return true;
-  RealFile file = find_file(thread.path_of(static_cast<int>(descriptor)));
-  if (!old.exists() || has_no_name) {
-    report_new(mirror, thread, file);
+  if (flags & O_TRUNC) mirror.report_pages(old);
+  const long result = thread.complete(call.with(2, flags & ~Word{O_DIRECT}));
+  if (result == -EROFS) log_read_only(mirror.program, thread.read_text(call.args[1]));
+  if (result < 0) return true;
+  const auto descriptor = static_cast<int>(result);
+  RealFile file = find_file(thread.path_of(descriptor));
+  if (has_no_name) {
+    report_new(mirror, thread, file, old);
+  } else if (!old.exists()) {
+    report_new(mirror, thread, file, find_parent(file.path()));
   } else if (flags & (O_ACCMODE | O_TRUNC)) {
     mirror.track(file);
-    if ((flags & O_TRUNC) == 0) return true;
-    mirror.report_size(file, 0);
-    mirror.free_after(file, 0);
+    if (flags & O_TRUNC) mirror.report_size(file, 0);
   }
+  if (flags & O_DIRECT)
+    set_direct(mirror, borrow_file(mirror.program, thread, descriptor), /*is_direct=*/true);
   return true;
 }
 
@@ -87,11 +90,29 @@ void add_name(Mirror& mirror, Thread& thread, const Call& call, const PathArgume
   if (result == -EROFS) log_read_only(mirror.program, thread.read_text(call.args[where.path]));
   if (result != 0) return;
   RealFile file = find_file(path, /*follows_link=*/false);
-  if (call.number != SYS_link && call.number != SYS_linkat) return report_new(mirror, thread, file);
+  if (call.number != SYS_link && call.number != SYS_linkat)
+    return report_new(mirror, thread, file, find_parent(path));
   if (const std::uint64_t id = mirror.id_of(file); id != 0)
-    mirror.host.notes.push_back(file_note(FileVerb::kLink, id, mirror.name_on_disk(file).value()));
+    mirror.send(file_note::Link{id, mirror.name_on_disk(file).value()});
   mirror.track(file);
   change_folder(mirror, thread, path);
+}
+
+// The file of a Unix socket stays when its process is killed, and the next bind then fails.
+bool bind_to_path(Mirror& mirror, Thread& thread, const Call& call) {
+  sockaddr_un address{};
+  thread.read(call.args[1], &address,
+              std::min<Word>(static_cast<unsigned>(call.args[2]), sizeof address));
+  if (address.sun_family != AF_UNIX || address.sun_path[0] == 0) return false;
+  const std::string path = absolute_path(
+      thread, AT_FDCWD, {address.sun_path, ::strnlen(address.sun_path, sizeof address.sun_path)});
+  const Host& host = mirror.host;
+  if (find_file(path, /*follows_link=*/false).exists() ||
+      !host.models.at(static_cast<std::size_t>(Note::Topic::kSockets))->handle(thread, call))
+    return false;
+  RealFile file = find_file(path, /*follows_link=*/false);
+  if (file.exists()) report_new(mirror, thread, file, find_parent(path));
+  return true;
 }
 
 void remove_name(Mirror& mirror, Thread& thread, const Call& call, const PathArgument& where) {
@@ -100,7 +121,7 @@ void remove_name(Mirror& mirror, Thread& thread, const Call& call, const PathArg
   const std::string path = file.path();
   const std::optional<std::string> name = mirror.name_on_disk(file);
   if (thread.complete(call) != 0) return;
-  if (name) mirror.host.notes.push_back(file_note(FileVerb::kRemove, 0, *name));
+  if (name) mirror.send(file_note::Remove{*name});
   if (name) log_if_of_machine(mirror.program, file, path);
   mirror.release(file);
   change_folder(mirror, thread, path);
@@ -116,32 +137,34 @@ void rename_now(Mirror& mirror, Thread& thread, const Call& call, const std::str
   // A rename between two names of one file does nothing.
   if (thread.complete(call) != 0 || moved.path() == old_path) return;
   const std::string path = moved.path();
-  const auto finish = [&mirror, &thread, path] { change_folder(mirror, thread, path); };
+  const auto finish = [&mirror, &thread, path](const file_note::Done&) {
+    change_folder(mirror, thread, path);
+  };
   mirror.touch(old_folder);
-  if (!old_name) return finish();
+  if (!old_name) return finish({});
   const std::string name = mirror.name_on_disk(moved).value();
-  mirror.host.notes.push_back(file_note(FileVerb::kRename, 0, *old_name, 0, 0, name));
+  const bool is_exchange = call.number == SYS_renameat2 && (call.args[4] & RENAME_EXCHANGE) != 0;
+  mirror.send(file_note::Rename{*old_name, name, is_exchange});
   log_if_of_machine(mirror.program, moved, old_path);
-  mirror.release(replaced);
-  RealFile file = find_file(path, /*follows_link=*/false);
-  mirror.track(file);
-  mirror.ask(thread, file_note(FileVerb::kAfterRename, 0, name), finish);
+  if (!is_exchange) mirror.release(replaced);
+  for (const std::string& changed : {path, old_path}) {
+    if (RealFile file = find_file(changed, /*follows_link=*/false); file.exists())
+      mirror.track(file);
+  }
+  mirror.ask(thread, file_note::Wait{{0, name}, "after-rename"}, finish);
 }
 
 void rename_file(Mirror& mirror, Thread& thread, const Call& call, const PathArgument& source,
                  const PathArgument& target) {
   const std::string from = locate(mirror.program, thread, call, source);
   const std::string to = locate(mirror.program, thread, call, target);
-  const auto rename = [&mirror, &thread, call, from, to] {
+  const auto rename = [&mirror, &thread, call, from, to](const file_note::Done&) {
     rename_now(mirror, thread, call, from, to);
   };
   const std::optional<std::string> name =
       mirror.name_on_disk(find_file(from, /*follows_link=*/false));
-  if (!name) return rename();
-  if (call.number == SYS_renameat2 && (call.args[4] & RENAME_EXCHANGE) != 0)
-    return fail_and_log(mirror.program, thread, EINVAL,
-                        refused("renameat2 with RENAME_EXCHANGE", "it fails as on NFS"));
-  mirror.ask(thread, file_note(FileVerb::kBeforeRename, 0, *name), rename);
+  if (!name) return rename({});
+  mirror.ask(thread, file_note::Wait{{0, *name}, "before-rename"}, rename);
 }
 
 }  // namespace
@@ -156,6 +179,7 @@ bool handle_name_call(Mirror& mirror, Thread& thread, const Call& call) {
     case SYS_open: return open_here(args[1], args[2]);
     case SYS_creat: return open_here(O_WRONLY | O_CREAT | O_TRUNC, args[1]);
     case SYS_openat: return open_file(mirror, thread, call);
+    case SYS_bind: return bind_to_path(mirror, thread, call);
     case SYS_mkdir:
     case SYS_mknod: add_name(mirror, thread, call, {.path = 0}); break;
     case SYS_mkdirat:

@@ -7,7 +7,7 @@
 #include <cstddef>
 
 #include "sim/supervisor/traced/calls.h"
-#include "sim/supervisor/traced/mirror.h"
+#include "sim/supervisor/traced/real_file.h"
 
 namespace plumbline::programs::supervisor {
 namespace {

@@ -1,3 +1,9 @@
+// stat and statfs.
+//
+// Invariant: no number that a program sees of a file depends on the machine's kernel, unless the
+// file is the machine's own. A file on the disk keeps its device and its inode number at each
+// start.
+
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
@@ -24,8 +30,11 @@ dev_t show_device(ShownNumbers& shown, dev_t real) {
 // A file of the machine keeps its time, because Python compares it with that in the compiled file.
 struct stat show_file(ShownNumbers& shown, struct stat file) {
   const FileRecord* const found = find_record(file);
-  const FileRecord record = found != nullptr ? *found : FileRecord{};
-  file.st_dev = show_device(shown, file.st_dev);
+  static const FileRecord of_machine;
+  const FileRecord& record = found != nullptr ? *found : of_machine;
+  const bool is_on_disk = record.number != 0;
+  file.st_dev = show_device(shown, is_on_disk ? record.device : file.st_dev);
+  if (is_on_disk) file.st_ino = record.number;
   const bool is_virtual = file.st_dev <= shown.last_virtual_device;
   const bool is_unnamed =
       !is_virtual && (S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode) || file.st_nlink == 0);
@@ -40,7 +49,10 @@ struct stat show_file(ShownNumbers& shown, struct stat file) {
   if (S_ISDIR(file.st_mode)) file.st_size = kBlockBytes;
   if (S_ISDIR(file.st_mode) && found == nullptr) file.st_nlink = 1;  // which means "not counted"
   file.st_blksize = kBlockBytes;
-  file.st_blocks = std::max(record.reserved, round_to_blocks(file.st_size)) / 512;
+  const bool has_blocks = is_on_disk && S_ISREG(file.st_mode);
+  file.st_blocks = (has_blocks ? static_cast<off_t>(boost::icl::length(record.blocks))
+                               : round_to_blocks(file.st_size)) /
+                   512;
   return file;
 }
 
@@ -90,7 +102,7 @@ void show_space(Mirror& mirror, Thread& thread, const Call& call, const PathArgu
   auto space = thread.load<struct statfs>(call.args[1]);
   if (is_disk) space.f_type = EXT4_SUPER_MAGIC;
   space.f_bsize = space.f_frsize = kBlockBytes;
-  space.f_blocks = (is_disk ? mirror.capacity() : kOtherBytes) / kBlockBytes;
+  space.f_blocks = (is_disk ? mirror.space.capacity : kOtherBytes) / kBlockBytes;
   space.f_bfree = space.f_bavail = (is_disk ? mirror.free_bytes() : kOtherBytes / 2) / kBlockBytes;
   space.f_files = kOtherBytes / kBlockBytes;
   space.f_ffree = space.f_files / 2;
@@ -100,12 +112,16 @@ void show_space(Mirror& mirror, Thread& thread, const Call& call, const PathArgu
 
 }  // namespace
 
-ShownNumbers::ShownNumbers(const Host& host) {
+ShownNumbers::ShownNumbers(const Mirror& mirror) {
+  const Host& host = mirror.host;
   for (const char* path : {"/proc", "/sys", "/dev", "/dev/shm", "/run", "/etc/hosts", kHostsFolder})
     show_device(*this, find_file(path).status.st_dev);
   for (std::int64_t node = 1; node <= host.servers; ++node)
     show_device(*this, find_file(folder_of_host(node)).status.st_dev);
   last_virtual_device = devices.size();
+  // Each start mounts these anew, and they must keep their numbers.
+  for (const auto& [real, on_disk] : mirror.roots())
+    show_device(*this, find_file(real).status.st_dev);
 }
 
 bool handle_stat_call(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call) {

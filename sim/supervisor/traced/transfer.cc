@@ -9,7 +9,6 @@
 #include <cstddef>
 
 namespace plumbline::programs::supervisor {
-namespace {
 
 std::vector<Buffer> load_buffers(const Thread& thread, Word address, Word count) {
   fail_unless(count <= IOV_MAX, EINVAL);
@@ -18,7 +17,11 @@ std::vector<Buffer> load_buffers(const Thread& thread, Word address, Word count)
   return buffers;
 }
 
-}  // namespace
+Word alignment_of(const std::vector<Buffer>& buffers) {
+  Word bits = 0;
+  for (const auto [address, size] : buffers) bits |= size > 0 ? address | size : 0;
+  return bits;
+}
 
 Transfer transfer_of(const Program& program, const Thread& thread, const Call& call,
                      bool is_write) {
@@ -27,7 +30,9 @@ Transfer transfer_of(const Program& program, const Thread& thread, const Call& c
   switch (call.number) {
     case SYS_readv:
     case SYS_preadv:
+    case SYS_preadv2:
     case SYS_pwritev:
+    case SYS_pwritev2:
     case SYS_writev: return {call, is_write, file, load_buffers(thread, args[1], args[2])};
     case SYS_recvmsg:
     case SYS_sendmsg: {

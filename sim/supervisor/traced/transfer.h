@@ -25,6 +25,9 @@ struct Transfer {
 
 Transfer transfer_of(const Program& program, const Thread& thread, const Call& call, bool is_write);
 Word size_of(const Transfer& transfer);
+// The bits that are set in the address or the size of any buffer.
+Word alignment_of(const std::vector<Buffer>& buffers);
+std::vector<Buffer> load_buffers(const Thread& thread, Word address, Word count);
 // Up to `size_max` bytes of its buffers, after the first `skip`.
 std::string gather(const Thread& thread, const Transfer& transfer, Word skip, Word size_max);
 // Fills its buffers, and returns the number of bytes that fit.

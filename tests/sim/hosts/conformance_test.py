@@ -23,7 +23,12 @@ class Conformance(Hosted):
                               capture_output=True, check=True, umask=0o022,
                               timeout=SECONDS_MAX).stdout.splitlines()
 
+    def file_system(self):
+        return subprocess.check_output(["stat", "-fc%T", self.folder], text=True).strip()
+
     def compare(self, name, refusal):
+        if name.startswith("on_disk") and self.file_system() not in ("ext2/ext3", "xfs"):
+            self.skipTest(f"{self.folder} is on neither ext4 nor XFS; set TMPDIR")
         expected = self.natively(name)
         self.assertTrue(expected)
         for seed in range(SEEDS):

@@ -17,9 +17,9 @@
 namespace plumbline::hosts {
 namespace {
 
-// All that a program can learn about the files, but for inode numbers.
+// All that a program can learn about the files, with the order of their names.
 constexpr const char* kListFiles =
-    "find . -printf '%p %y %m %U %G %n %s %l %T@\\n' | sort; find . -type f | sort | xargs cksum";
+    "find . -printf '%p %y %m %U %G %n %s %l %T@ %D %i\\n'; find . -type f | xargs cksum";
 
 class Files : public testing::Test, public sim::Interceptor {
  protected:
@@ -54,11 +54,11 @@ class Files : public testing::Test, public sim::Interceptor {
   }
 
   // What each loss of power would leave.
-  std::string durable(const std::string& path) {
+  std::string durable(const std::string& path, std::uint64_t offset = 0) {
     const sim::Names& names = simulation.disk(kServer).durable_names();
     if (!names.contains("data/" + path)) return "(none)";
     std::string bytes(100, '\0');
-    bytes.resize(names.at("data/" + path).file->read_durable(0, bytes));
+    bytes.resize(names.at("data/" + path).file->read_durable(offset, bytes));
     return bytes;
   }
 
@@ -105,10 +105,11 @@ TEST_F(Files, AClientCanSyncTheDiskOfAServer) {
 
 TEST_F(Files, RandomCallsLeaveTheDiskEqualToTheFolder) {
   const std::string calls = R"(
+from ctypes import CDLL, c_long
 from random import choice, randrange, randbytes
 name = lambda: "/".join(choice("abc") for _ in range(choice((1, 1, 2, 2, 3))))
 size = lambda: randrange(1, choice((9, 9000)))
-files, maps = [], []
+files, maps, libc = [], [], CDLL(None)
 def poke(file, pages): pages[randrange(min(len(pages), os.fstat(file).st_size))] = randrange(3)
 for _ in range(1500):
     try:
@@ -121,6 +122,9 @@ for _ in range(1500):
             lambda: os.fchmod(file, randrange(0o1000)),
             lambda: os.posix_fallocate(file, size(), size()),
             lambda: os.fsync(file),
+            lambda: libc.fallocate(file, choice((3, 16)), c_long(size()), c_long(size())),
+            lambda: libc.fallocate(file, choice((8, 32)), c_long(choice((0, 4096))), c_long(4096)),
+            lambda: libc.renameat2(-100, name().encode(), -100, name().encode(), 2),
             lambda: maps.append((file, mmap.mmap(file, 0))),
             lambda: poke(*choice(maps[-4:])),
             lambda: choice((os.mkdir, os.mkdir, os.rmdir, os.unlink))(name()),
@@ -168,23 +172,134 @@ make("d/chattr"))"),
   EXPECT_EQ(durable("plain"), "a");
 }
 
+TEST_F(Files, ASyncCoversOnlyTheRangeThatItNames) {
+  EXPECT_EQ(python(R"(
+def make(name):
+    file = os.open(name, os.O_RDWR | os.O_CREAT)
+    os.write(file, b"a" * 8192)
+    os.fsync(file)
+    os.pwrite(file, b"b", 0)
+    return file
+pages = mmap.mmap(make("msync"), 0)
+pages[0] = pages[4096] = 99
+pages.flush(4096, 4096)
+os.pwritev(make("rwf"), [b"c"], 4096, os.RWF_DSYNC)
+make("dsync")
+os.pwrite(os.open("dsync", os.O_RDWR | os.O_DSYNC), b"c", 4096))"),
+            "");
+  for (const std::string name : {"msync", "rwf", "dsync"}) {
+    EXPECT_EQ(durable(name).at(0), 'a') << name;
+    EXPECT_EQ(durable(name, 4096).at(0), 'c') << name;
+  }
+}
+
+TEST_F(Files, AFileWithoutANameNeedsItsOwnSync) {
+  EXPECT_EQ(python(R"(
+folder = os.open(".", 0)
+for name in "plain", "synced":
+    file = os.open(".", os.O_RDWR | os.O_TMPFILE)
+    os.write(file, b"a")
+    if name == "synced": os.fsync(file)
+    os.link(f"/proc/self/fd/{file}", name, src_dir_fd=folder)
+    os.fsync(folder))"),
+            "");
+  EXPECT_EQ(durable("plain"), "");
+  EXPECT_EQ(durable("synced"), "a");
+}
+
+TEST_F(Files, ADirectWriteInFlightIsNotCoveredByASync) {
+  EXPECT_EQ(python(R"(
+import ctypes, struct
+call, context, page = ctypes.CDLL(None).syscall, ctypes.c_long(), mmap.mmap(-1, 4096)
+page[0] = 97
+call(206, 8, ctypes.byref(context))
+def submit(kind, file, size):
+    address = size and ctypes.addressof(ctypes.c_char.from_buffer(page))
+    block = struct.pack("QIIHhIQQqQII", 0, 0, 0, kind, 0, file, address, size, 0, 0, 0, 0)
+    assert call(209, context, 1, ctypes.byref(ctypes.c_char_p(block))) == 1
+def wait(count): assert call(208, context, count, 8, bytes(256), None) == count
+for name in range(20):
+    file = os.open(f"{name}", os.O_RDWR | os.O_CREAT | os.O_DIRECT)
+    submit(1, file, 4096)
+    if name == 0: wait(1)
+    submit(2, file, 0)
+    wait(1 if name == 0 else 2))"),
+            "");
+  std::set<std::size_t> sizes;
+  for (int name = 1; name < 20; ++name) sizes.insert(durable(std::to_string(name)).size());
+  EXPECT_EQ(durable("0").at(0), 'a');
+  EXPECT_TRUE(sizes.contains(0));
+}
+
+TEST_F(Files, EachOpenOfAFileSeesAFailedSyncOnce) {
+  simulation.set_disk_faults(kServer, {.sync_error_ppm = 1'000'000});
+  EXPECT_EQ(python(R"(
+def fails(file):
+    try: return os.fsync(file) or 0
+    except OSError: return 1
+first, second = os.open("f", os.O_RDWR | os.O_CREAT), os.open("f", os.O_RDONLY)
+os.write(first, b"a")
+print(*map(fails, [first, os.dup(first), second, second]), fails(os.open("f", 0))))"),
+            "1 0 1 0 0\n");
+}
+
+TEST_F(Files, ThePagesOfAFailedSyncMayOutliveTheProcess) {
+  std::set<bool> seen;
+  for (int round = 0; round < 12; ++round) {
+    simulation.set_disk_faults(kServer, {.sync_error_ppm = 1'000'000});
+    run("seq 2000 >f; sync f");
+    simulation.set_disk_faults(kServer, {});
+    simulation.kill(kServer);
+    seen.insert(run("sync f; seq 2000 | cmp - f").empty());
+    round % 2 == 0 ? simulation.power_loss(kServer) : void(run("dd if=f iflag=nocache count=0"));
+    EXPECT_NE(run("seq 2000 | cmp - f"), "");
+  }
+  EXPECT_EQ(seen.size(), 2);
+}
+
+TEST_F(Files, AKillKeepsSocketFilesAndNumbers) {
+  EXPECT_EQ(python("import socket; socket.socket(socket.AF_UNIX).bind('s'); os.mkfifo('p')"), "");
+  const std::string list = "stat -c '%n %F %d %i' . * ../tmp /tmp/plumbline-kept";
+  const std::string before = run("touch a b /tmp/plumbline-kept; " + list);
+  EXPECT_NE(before.find("s socket"), before.npos) << before;
+  simulation.kill(kServer);
+  EXPECT_EQ(run(list), before);
+  EXPECT_EQ(run("stat -c %i a; rm a"), run("touch c; stat -c %i c"));
+}
+
+TEST_F(Files, NamesAreListedInNoOrderOfTheirOwn) {
+  const std::string listed = run("touch $(seq 10 40); ls -U");
+  EXPECT_NE(listed, run("ls"));
+  EXPECT_NE(listed, run("ls -r"));
+}
+
+TEST_F(Files, SpaceIsCountedInBlocksThatAreInUse) {
+  simulation.set_disk_capacity(kServer, 40'960);
+  EXPECT_EQ(run("free() { stat -fc %a .; }; head -c 16384 /dev/zero >f; free; "
+                "fallocate -p -l 8192 f; free; exec 3<f; rm f; free; exec 3<&-; free; "
+                "echo a | dd of=g bs=1 seek=100G status=none; free"),
+            "6\n8\n8\n10\n9\n");
+  simulation.kill(kServer);
+  EXPECT_EQ(run("stat -fc %a ."), "9\n");
+}
+
 TEST_F(Files, TheKernelWritesBackByItself) {
   run("printf a >f");
   EXPECT_EQ(durable("f"), "(none)");
-  simulation.run_for(seconds(6));
-  EXPECT_EQ(durable("f"), "");
-  simulation.run_for(seconds(30));
+  simulation.run_for(seconds(65));
+  EXPECT_EQ(durable("f"), "(none)");
+  simulation.run_for(seconds(66));
   EXPECT_EQ(durable("f"), "a");
 }
 
 TEST_F(Files, ALossOfPowerMayTakeUnsyncedBytes) {
   std::set<std::string> seen;
-  for (int round = 0; round < 12; ++round) {
+  for (int round = 0; round < 30; ++round) {
     run("printf a >f; sync f; printf b >>f");
     simulation.power_loss(kServer);
     seen.insert(run("cat f"));
   }
-  EXPECT_EQ(seen, (std::set<std::string>{"a", "ab"}));
+  EXPECT_EQ(seen, (std::set<std::string>{"a", std::string("a\0", 2), "ab"}));
 }
 
 TEST_F(Files, AFullDiskTakesOnlyWhatFits) {
@@ -199,7 +314,7 @@ TEST_F(Files, AFullDiskTakesOnlyWhatFits) {
 
 TEST_F(Files, AHoleTakesNoSpaceAfterABoot) {
   simulation.set_disk_capacity(kServer, 40'960);
-  EXPECT_EQ(run("fallocate -l 8192 f; truncate -s 1T g; echo a 1<>g; stat -fc %a ."), "7\n");
+  EXPECT_EQ(run("fallocate -l 8192 f; truncate -s 1T g; echo a 1<>g; sync; stat -fc %a ."), "7\n");
   simulation.power_loss(kServer);
   EXPECT_EQ(run("stat -fc %a ."), "7\n");
 }

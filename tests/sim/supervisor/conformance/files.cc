@@ -3,6 +3,7 @@
 #include <sys/file.h>
 #include <sys/inotify.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -15,28 +16,9 @@
 #include <cstdio>
 #include <cstring>
 
-#include "tests/sim/supervisor/conformance/case.h"
+#include "tests/sim/supervisor/conformance/files.h"
 
 namespace {
-
-int make(const char* path, const char* text = "", int flags = 0) {
-  const int file = open(path, O_RDWR | O_CREAT | flags, 0600);
-  write(file, text, strlen(text));
-  return file;
-}
-
-void print(const char* path) {
-  const long size = read(open(path, O_RDONLY), bytes, 100);
-  for (long i = 0; i < size; ++i) bytes[i] = bytes[i] == 0 ? '_' : bytes[i];
-  dprintf(STDOUT_FILENO, "%s: %ld %.*s\n", path, size, static_cast<int>(size < 0 ? 0 : size),
-          bytes);
-}
-
-struct stat look(const char* path) {
-  struct stat file {};
-  lstat(path, &file);
-  return file;
-}
 
 HOST_CASE(writes_move_the_shared_offset) {
   const int file = make("f", "abc");
@@ -225,14 +207,93 @@ HOST_CASE(a_watch_sees_a_new_file) {
   SHOW(read(watcher, bytes, 100));
 }
 
-HOST_REFUSED(names_are_exchanged, "RENAME_EXCHANGE") {
-  make("f");
-  make("g");
-  SHOW(renameat2(AT_FDCWD, "f", AT_FDCWD, "g", RENAME_EXCHANGE));
+HOST_CASE(names_are_exchanged) {
+  make("f", "abc");
+  mkdir("d", 0700);
+  make("d/g", "x");
+  SHOW(renameat2(AT_FDCWD, "f", AT_FDCWD, "d", RENAME_EXCHANGE));
+  SHOW(renameat2(AT_FDCWD, "f", AT_FDCWD, "missing", RENAME_EXCHANGE));
+  print("d");
+  print("f/g");
 }
 
-HOST_REFUSED(a_range_is_collapsed, "fallocate") {
-  SHOW(fallocate(make("f"), FALLOC_FL_COLLAPSE_RANGE, 0, 4096));
+HOST_CASE(a_listing_has_each_name_that_stays_once) {
+  char name[16];
+  for (int i = 0; i < 300; ++i) close(make((sprintf(name, "f%d", i), name)));
+  const int folder = open(".", O_RDONLY);
+  SHOW(getdents64(folder, bytes, 8));
+  long count = 0;
+  for (long size = 0; (size = getdents64(folder, bytes, 200)) > 0;) {
+    for (long at = 0; at < size;) {
+      const auto* const entry = reinterpret_cast<const dirent64*>(bytes + at);
+      if (entry->d_name[0] == 'f') count += 1 + unlink(entry->d_name) + (entry->d_type != DT_REG);
+      at += entry->d_reclen;
+    }
+  }
+  SHOW(count);
+  lseek(folder, 0, SEEK_SET);
+  SHOW(getdents64(folder, bytes, 1000));
+}
+
+HOST_CASE(a_byte_far_beyond_the_end_takes_one_block) {
+  const int file = make("f");
+  SHOW(pwrite(file, "a", 1, 100L << 30));
+  SHOW(fsync(file));
+  SHOW(look("f").st_size);
+  SHOW(look("f").st_blocks < 1024);
+}
+
+HOST_CASE(a_punched_hole_frees_its_blocks) {
+  const int file = make("f");
+  memset(bytes, 'a', 16 << 12);
+  write(file, bytes, 16 << 12);
+  fsync(file);
+  const long before = look("f").st_blocks;
+  SHOW(fallocate(file, FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE, 1, 4 << 12));
+  SHOW(before - look("f").st_blocks);
+  auto* const map = static_cast<char*>(mmap(nullptr, 16 << 12, PROT_WRITE, MAP_SHARED, file, 0));
+  SHOW(madvise(map + (8 << 12), 2 << 12, MADV_REMOVE));
+  SHOW(before - look("f").st_blocks);
+  SHOW(map[8 << 12]);
+}
+
+HOST_CASE(a_removed_file_keeps_its_blocks_while_it_is_open) {
+  const int file = make("f", "abc");
+  unlink("f");
+  SHOW(pwrite(file, "d", 1, 1 << 20) + fsync(file));
+  struct stat open_file {};
+  fstat(file, &open_file);
+  SHOW(open_file.st_blocks);
+  make("g");
+  SHOW(look("g").st_ino != open_file.st_ino);
+}
+
+HOST_CASE(a_file_cannot_grow_beyond_the_limit_of_its_process) {
+  handle(SIGXFSZ);
+  const int file = make("f", "abc");
+  const rlimit limit{5, RLIM_INFINITY};
+  setrlimit(RLIMIT_FSIZE, &limit);
+  SHOW(write(file, "defg", 4));
+  SHOW(handled);
+  SHOW(write(file, "h", 1));
+  SHOW(pwrite(file, "x", 1, 0));
+  SHOW(ftruncate(file, 6));
+  SHOW(fallocate(file, 0, 0, 6));
+  SHOW(handled);
+  print("f");
+}
+
+HOST_CASE(on_disk_a_range_is_collapsed_and_inserted) {
+  const int file = make("f", "abc");
+  pwrite(file, "def", 3, 8192);
+  SHOW(fallocate(file, FALLOC_FL_COLLAPSE_RANGE, 0, 100));
+  SHOW(fallocate(file, FALLOC_FL_COLLAPSE_RANGE, 8192, 4096));
+  SHOW(fallocate(file, FALLOC_FL_INSERT_RANGE, 12288, 4096));
+  SHOW(fallocate(file, FALLOC_FL_INSERT_RANGE, 0, 4096));
+  SHOW(look("f").st_size);
+  SHOW(fallocate(file, FALLOC_FL_COLLAPSE_RANGE, 0, 12288));
+  SHOW(fallocate(file, FALLOC_FL_ZERO_RANGE, 2, 3));
+  print("f");
 }
 
 HOST_REFUSED(an_extended_attribute_is_set, "fsetxattr") {
@@ -243,11 +304,6 @@ HOST_REFUSED(a_writer_waits_at_a_named_pipe, "named pipe") {
   mkfifo("p", 0600);
   open("p", O_RDWR);
   SHOW(open("p", O_WRONLY) > 0);
-}
-
-HOST_REFUSED(writes_are_asynchronous, "io_setup") {
-  long context = 0;
-  SHOW(syscall(SYS_io_setup, 1, &context));
 }
 
 }  // namespace

@@ -1,0 +1,213 @@
+#include "sim/journal.h"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "nodes/base/assert.h"
+
+namespace plumbline::sim {
+namespace {
+
+std::uint64_t next_border(std::uint64_t offset) { return (offset / kPageBytes + 1) * kPageBytes; }
+
+}  // namespace
+
+std::shared_ptr<Journal> Journal::copy(const std::function<void(Name&)>& detach) const {
+  auto other = std::make_shared<Journal>(*this);
+  for (Change& change : other->changes_) detach(change.file);
+  for (auto& [id, file] : other->files_) detach(file.name);
+  return other;
+}
+
+Journal::File& Journal::unsynced(const Name& file) {
+  PLUMB_ASSERT(!file.is_directory());
+  return files_.try_emplace(file.file->id(), File{file}).first->second;
+}
+
+void Journal::note_creation(const DiskState& disk, const Name& file) {
+  unsynced(file).creation = disk.last_change() + 1;
+}
+
+void Journal::note_size(const DiskState& disk, const Name& file, std::uint64_t size) {
+  auto& sizes = unsynced(file).sizes;
+  if (!is_ordered() || (sizes.empty() && size <= file.file->durable_size())) return;
+  const auto add = [&](std::uint64_t one) {
+    const auto longer = sizes.lower_bound(one);
+    sizes.emplace_hint(longer, one, longer != sizes.end() ? longer->second : disk.last_change());
+  };
+  // The write-back of a page lets the size on the disk grow to the end of that page.
+  if (const std::uint64_t old = file.file->size(); old % kPageBytes != 0 && next_border(old) < size)
+    add(next_border(old));
+  add(size);
+}
+
+void Journal::note_write(const DiskState& disk, const Name& file, std::uint64_t from,
+                         std::uint64_t to, bool is_mapped) {
+  note_size(disk, file, to);
+  if (!is_ordered()) return;
+  const Inode::Pages& pages = file.file->pages();
+  for (std::uint64_t page = from / kPageBytes; page * kPageBytes < to; ++page) {
+    const auto found = pages.find(page);
+    if (found != pages.end() && found->second.cached != nullptr) continue;
+    if (!is_mapped) unsynced(file).new_pages.emplace(page, disk.last_change());
+    const std::uint64_t end = (page + 1) * kPageBytes;
+    if (end < std::max(to, file.file->size())) note_size(disk, file, end);
+  }
+}
+
+void Journal::note_attributes(DiskState& disk, const Name& file, std::string path) {
+  changes_.push_back({disk.next_change_++, file, std::move(path), *file.attributes, {}});
+}
+
+void Journal::cut(DiskState& disk, const Name& file, std::string path, std::uint64_t offset,
+                  std::uint64_t size) {
+  PLUMB_ASSERT(is_ordered());
+  File& one = unsynced(file);
+  const std::uint64_t number = disk.next_change_++;
+  const std::uint64_t first = (offset + kPageBytes - 1) / kPageBytes;
+  Cut cut{size, first, file.file->replace_pages(first), one.sizes};
+  one.new_pages.erase(one.new_pages.lower_bound(first), one.new_pages.end());
+  one.sizes.erase(one.sizes.upper_bound(size), one.sizes.end());
+  one.sizes.emplace(size, number);
+  changes_.push_back({number, file, std::move(path), {}, std::move(cut)});
+}
+
+std::uint64_t Journal::last_cut_of(const Inode& file) const {
+  for (const Change& change : std::views::reverse(changes_)) {
+    if (change.cut && change.file.file.get() == &file) return change.number;
+  }
+  return 0;
+}
+
+// Linux allocates blocks and sets the size at some time after the write. It may have done so at
+// once, so a sync is certain to commit only the changes before the write.
+std::uint64_t Journal::needed_for_data(const Inode& file, const Inode::SyncPoint& point) const {
+  std::uint64_t last = last_cut_of(file);
+  if (!files_.contains(file.id())) return last;
+  const File& one = files_.at(file.id());
+  last = std::max(last, one.creation);
+  if (const auto size = one.sizes.lower_bound(point.size); size != one.sizes.end())
+    last = point.size > file.durable_size() ? std::max(last, size->second) : last;
+  for (const Inode::SyncPoint::Covered& covered : point.pages) {
+    if (one.new_pages.contains(covered.page)) last = std::max(last, one.new_pages.at(covered.page));
+  }
+  return last;
+}
+
+std::uint64_t Journal::last_change_of(const DiskState& disk, const Name& file,
+                                      const std::string& path) const {
+  std::uint64_t last = 0;
+  for (const Change& change : changes_) {
+    if (change.file.attributes == file.attributes) last = change.number;
+  }
+  const auto is_entry = [&](const std::string& name) {
+    return file.is_directory() && !name.empty() && DiskState::parent_of(name) == path;
+  };
+  const auto note_last_in = [&](const std::vector<NameChange>& changes) {
+    for (const NameChange& change : changes) {
+      const bool is_own =
+          file.attributes != nullptr && change.meaning.attributes == file.attributes;
+      if (is_own || is_entry(change.removed) || is_entry(change.added))
+        last = std::max(last, change.number);
+    }
+  };
+  file.is_directory() ? note_last_in(disk.pending_with_present_paths())
+                      : note_last_in(disk.pending_);
+  return last;
+}
+
+bool Journal::has_pending(const DiskState& disk, std::uint64_t last) const {
+  return (!changes_.empty() && changes_.front().number <= last) ||
+         (!disk.pending_.empty() && disk.pending_.front().number <= last);
+}
+
+void Journal::apply(const Change& change) {
+  if (change.cut) change.file.file->resize_platter(change.cut->size);
+}
+
+void Journal::commit(DiskState& disk, std::uint64_t last) {
+  for (; !changes_.empty() && changes_.front().number <= last; changes_.pop_front())
+    apply(changes_.front());
+  auto end = disk.pending_.begin();
+  for (; end != disk.pending_.end() && end->number <= last; ++end)
+    DiskState::apply(disk.durable_names_, *end);
+  disk.pending_.erase(disk.pending_.begin(), end);
+}
+
+void Journal::commit_attributes(const Name& file, std::uint64_t last) {
+  PLUMB_ASSERT(!is_ordered());
+  std::erase_if(changes_, [&](const Change& change) {
+    return change.file.attributes == file.attributes && change.number <= last;
+  });
+}
+
+void Journal::note_sync(const Inode& file, const Inode::SyncPoint& point) {
+  const auto found = files_.find(file.id());
+  if (found == files_.end() || last_cut_of(file) != 0) return;
+  File& one = found->second;
+  for (const Inode::SyncPoint::Covered& covered : point.pages) one.new_pages.erase(covered.page);
+  one.sizes.erase(one.sizes.begin(), one.sizes.upper_bound(file.durable_size()));
+  if (!file.is_dirty()) files_.erase(found);
+}
+
+bool Journal::has_unsynced_bytes() const {
+  return std::ranges::any_of(files_,
+                             [](const auto& one) { return one.second.name.file->is_dirty(); });
+}
+
+std::size_t Journal::write_back(DiskState& disk, bool is_everything) {
+  commit(disk, is_everything ? disk.last_change() : last_at_write_back_);
+  last_at_write_back_ = disk.last_change();
+  std::size_t count = 0;
+  for (auto next = files_.begin(); next != files_.end();) {
+    const auto one = next++;
+    if (!std::exchange(one->second.is_old, true) && !is_everything) continue;
+    Inode& file = *one->second.name.file;
+    count += file.is_dirty() ? 1 : 0;
+    const Inode::SyncPoint point = file.begin_sync();
+    commit(disk, needed_for_data(file, point));
+    file.finish_sync(point);
+    files_.erase(one);
+  }
+  return count;
+}
+
+bool Journal::is_empty(const DiskState& disk) const {
+  return files_.empty() && !has_pending(disk, UINT64_MAX);
+}
+
+std::vector<std::uint64_t> Journal::pending_numbers(const DiskState& disk) const {
+  std::vector<std::uint64_t> numbers;
+  for (const Change& change : changes_) numbers.push_back(change.number);
+  for (const NameChange& change : disk.pending_) numbers.push_back(change.number);
+  std::ranges::sort(numbers);
+  return numbers;
+}
+
+std::vector<Journal::Change> Journal::lose_changes(
+    const std::function<bool(std::uint64_t number)>& survives) {
+  std::vector<Change> kept, lost;
+  for (Change& change : std::exchange(changes_, {}))
+    (survives(change.number) ? kept : lost).push_back(std::move(change));
+  for (Change& change : std::views::reverse(lost)) {
+    if (change.attributes_before) *change.file.attributes = *change.attributes_before;
+    if (!change.cut) continue;
+    change.file.file->replace_pages(change.cut->first_page, std::move(change.cut->pages));
+    unsynced(change.file).sizes = std::move(change.cut->sizes);
+  }
+  for (const Change& change : kept) apply(change);
+  return lost;
+}
+
+std::vector<std::uint64_t> Journal::possible_sizes(const Inode& file, std::uint64_t last) const {
+  PLUMB_ASSERT(is_ordered() && changes_.empty());
+  std::vector<std::uint64_t> possible = {file.durable_size()};
+  if (!files_.contains(file.id())) return possible;
+  for (const auto& [size, after] : files_.at(file.id()).sizes) {
+    if (size > file.durable_size() && after <= last) possible.push_back(size);
+  }
+  return possible;
+}
+
+}  // namespace plumbline::sim

@@ -1,0 +1,87 @@
+// getdents64 for the folders of the disk. Like ext4, it returns names in the order of a seeded
+// hash.
+//
+// Invariant: a descriptor's position is the least hash that it has not yet returned. So a name that
+// stays is returned exactly once, whatever else changes during the listing.
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "nodes/base/hash.h"
+#include "nodes/base/little_endian.h"
+#include "sim/supervisor/traced/calls.h"
+#include "sim/supervisor/traced/file_model.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+// All file systems below the real folders accept positions up to this one.
+constexpr off_t kEndOfFolder = off_t{1} << 40;
+
+struct FolderEntry {
+  ino_t inode;
+  unsigned char type;
+};
+using Listing = std::map<std::pair<off_t, std::string>, FolderEntry>;  // by position and name
+
+Listing list_from(const Mirror& mirror, const RealFile& folder, off_t position) {
+  Listing entries;
+  if (position >= kEndOfFolder) return entries;
+  const std::unique_ptr<DIR, int (*)(DIR*)> stream(::opendir(folder.handle.path().c_str()),
+                                                   ::closedir);
+  fail_unless(stream != nullptr, errno);
+  while (const dirent* entry = ::readdir(stream.get())) {
+    const std::string name = entry->d_name;
+    const auto hash = static_cast<off_t>(mix(combine(mirror.order_of_names(), hash_name(name))) %
+                                         (kEndOfFolder - 2));
+    const off_t own = name == "." ? 0 : name == ".." ? 1 : 2 + hash;
+    if (own >= position) entries[{own, name}] = {entry->d_ino, entry->d_type};
+  }
+  return entries;
+}
+
+ino_t shown_inode(const RealFile& folder, const std::string& name, ino_t real) {
+  struct stat file {};
+  ::fstatat(folder.handle.get(), name.c_str(), &file, AT_SYMLINK_NOFOLLOW);
+  const FileRecord* const record = find_record(file);
+  return record != nullptr && record->number != 0 ? record->number : real;
+}
+
+}  // namespace
+
+void list_folder(Mirror& mirror, Thread& thread, const Call& call) {
+  mirror.program.scheduler.make_call_instant();
+  const RealFile folder(borrow_descriptor(mirror.program, thread, call.int_arg(0)));
+  if (!S_ISDIR(folder.status.st_mode) || !mirror.is_on_disk(folder)) return;
+  off_t position = ::lseek(folder.handle.get(), 0, SEEK_CUR);
+  fail_unless(position >= 0, EBADF);
+  const Listing entries = list_from(mirror, folder, position);
+  std::string bytes;
+  for (auto next = entries.begin(); next != entries.end();) {
+    const auto& [key, entry] = *next++;
+    const std::string& name = key.second;
+    const std::size_t size = (offsetof(dirent64, d_name) + name.size() + 8) / 8 * 8;
+    const std::size_t end = bytes.size() + size;
+    if (end > static_cast<unsigned>(call.int_arg(2))) break;
+    position = next == entries.end() ? kEndOfFolder : next->first.first;
+    append_number(bytes, shown_inode(folder, name, entry.inode));
+    append_number(bytes, position);
+    append_number(bytes, static_cast<unsigned short>(size));
+    append_number(bytes, entry.type);
+    bytes.append(name).resize(end);
+  }
+  fail_unless(entries.empty() || !bytes.empty(), EINVAL);
+  thread.write(call.args[1], bytes);
+  fail_unless(::lseek(folder.handle.get(), position, SEEK_SET) == position, errno);
+  thread.answer(std::ssize(bytes));
+}
+
+}  // namespace plumbline::programs::supervisor

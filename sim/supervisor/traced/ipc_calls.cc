@@ -51,7 +51,8 @@ void change_semaphores(Program& program, Thread& thread, const Call& call, Word 
   if (result != Tracee::kBlocked) return;
   program.scheduler.wait({Event::kFiles}, deadline);
   fail_after_stop(program, thread, deadline);
-  thread.on_wake = [&thread, deadline](WokenBy cause) {
+  thread.on_wake = [&thread, deadline, set = call.int_arg(0)](WokenBy cause) {
+    if (::semctl(set, 0, GETVAL) < 0 && errno == EINVAL) return thread.answer(-EIDRM);
     if (cause == WokenBy::kDeadline) return thread.answer(-EAGAIN);
     thread.poll_deadline = deadline;
   };

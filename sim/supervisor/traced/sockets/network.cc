@@ -119,7 +119,7 @@ void Network::begin_time_wait(const IpSocket& socket) {
 }
 
 void Network::listen(IpSocket& socket, std::size_t backlog) {
-  bind(socket, socket.local);
+  if (socket.state != IpSocket::kListening) bind(socket, socket.local);
   socket.state = IpSocket::kListening;
   socket.backlog = backlog;
   announce(socket);
@@ -300,7 +300,9 @@ void Network::abort(IpSocket& socket, int error) {
 }
 
 void Network::retire(IpSocket& socket, int error) {
-  if (socket.end.descriptor() >= 0) std::string().swap(socket.inbox);
+  // After a failure, the program can still read what has arrived.
+  if (error == 0 || socket.is_closed) socket.inbox.clear();
+  socket.inbox.shrink_to_fit();
   error == 0 ? socket.end.close() : socket.end.reset();
   socket.error = error;
   socket.has_failed = error != 0;

@@ -138,6 +138,15 @@ bool is_unconnected(const IpSocket& socket) {
   return socket.state == IpSocket::kFresh || socket.state == IpSocket::kListening;
 }
 
+// For bytes that the kernel had no room for when the connection failed.
+Word receive_rest(const SocketCall& call, Word flags) {
+  std::string& inbox = call.socket.inbox;
+  const Word size =
+      scatter(call.thread, transfer_of(call.program, call.thread, call, false), inbox);
+  if ((flags & MSG_PEEK) == 0) inbox = inbox.substr(size);
+  return size;
+}
+
 // The kernel has the bytes, but it knows no error except ECONNRESET.
 void receive(const SocketCall& call) {
   Thread& thread = call.thread;
@@ -147,6 +156,9 @@ void receive(const SocketCall& call) {
   fail_unless(!is_unconnected(call.socket), ENOTCONN);
   if (!call.socket.inbox.empty()) call.network.poll();
   call.store_source({});  // before, so that the kernel writes no address
+  if (call.socket.has_failed && !call.socket.inbox.empty() && unread_bytes(call.borrow()) == 0)
+    return call.complete(thread.bytes_written > 0 ? thread.bytes_written
+                                                  : receive_rest(call, flags));
   if (call.socket.error != 0 && unread_bytes(call.borrow()) == 0) {
     if (thread.bytes_written == 0 && call.socket.error != EPIPE) call.fail_if_error();
     return call.complete(thread.bytes_written);

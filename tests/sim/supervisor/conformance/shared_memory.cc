@@ -8,6 +8,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdio>
 
 #include "tests/sim/supervisor/conformance/case.h"
@@ -55,6 +56,18 @@ HOST_CASE(semop_waits_times_out_and_is_undone) {
   pester(SA_RESTART);
   SHOW(semop(set, &take, 1));
   SHOW(semctl(set, 0, IPC_RMID));
+}
+
+// A try fails with EINVAL if the removal comes before the wait.
+HOST_CASE(semop_learns_of_the_removal) {
+  static int set;
+  sembuf take{0, -1, 0};
+  for (int tries = 0; tries < 100 && errno != EIDRM; ++tries) {
+    set = semget(IPC_PRIVATE, 1, 0600);
+    in_thread([] { nap(), semctl(set, 0, IPC_RMID); });
+    semop(set, &take, 1);
+  }
+  show("semop", -1);
 }
 
 HOST_REFUSED(message_queue, "msgget") {

@@ -416,6 +416,23 @@ HOST_CASE(tcp_connects_two_addresses_only_once) {
   for (const int end : ends) SHOW(dial(end, name_of(listener)));
 }
 
+HOST_CASE(tcp_backlog_grows_while_connections_wait) {
+  open_listener(0);
+  call_listener();
+  events_after(listener, POLLIN);
+  SHOW(listen(listener, 5));
+}
+
+HOST_CASE(tcp_reset_spares_what_has_arrived) {
+  open_connection();
+  set_option(client, SOL_TCP, TCP_NODELAY, 1);
+  for (int i = 0; i < 600; ++i) write(client, "a", 1), usleep(200);
+  for (int queued = 1; queued != 0; ioctl(client, TIOCOUTQ, &queued)) nap();
+  close_with_reset(client);
+  events_after(server, POLLERR);
+  SHOW(count_until_end());
+}
+
 HOST_REFUSED(tcp_bind_after_a_refusal, "bind for a socket that has ended") {
   listener = bound_socket(SOCK_STREAM);
   call_listener();

@@ -17,6 +17,8 @@ inline constexpr trace::Kind kRename{"disk.rename", "renames {a:name} to {b:name
 inline constexpr trace::Kind kHardLink{"disk.link", "links {a:name} as {b:name}"};
 inline constexpr trace::Kind kMakeDirectory{"disk.make_directory", "makes directory {a:name}"};
 inline constexpr trace::Kind kSyncDirectory{"disk.sync_directory", "syncs directory '{a:name}'"};
+inline constexpr trace::Kind kReadAfterDamage{"disk.read_after_damage",
+                                              "reads or maps {c} bytes of {a:name} at {b}"};
 inline constexpr trace::Kind kReadFailed{"disk.read_failed",
                                          "a read of {a:name} at offset {b} fails"};
 inline constexpr trace::Kind kWriteFailed{

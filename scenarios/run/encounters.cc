@@ -67,6 +67,9 @@ void Encounters::take(const trace::Kind& kind, const sim::TraceRecord& record) {
   if (!nodes_.contains(node)) return;
   const std::string_view name = kind.name;
   if (name == "stream.reset") packets_ += meet(kResetConnections, node) ? 1 : 0;
+  if (name == "node.start") {
+    for (UnreadDamage& damage : nodes_.at(node).unread) damage.is_visible = true;
+  }
   if (!name.starts_with("disk.")) return;
 
   const auto fail = [&](FaultKind cause) {
@@ -87,14 +90,16 @@ void Encounters::take(const trace::Kind& kind, const sim::TraceRecord& record) {
   if (name == "disk.name_lost") ++lost_names_;
   if (name == "disk.rotten") {
     const std::uint64_t byte = record.b * sim::kSectorBytes + record.c / 8;
-    note_damage(node, record.a, byte, byte + 1);
+    take_damage(node, record.a, byte, byte + 1);
   }
-  if (kind.id == records::kRead.id) return take_read(record);
+  if (kind.id == records::kReadAfterDamage.id) return take_read(record);
   if (is_any(kind, {records::kWrite, records::kResize, records::kCreate, records::kRemove,
-                    records::kRename, records::kHardLink, records::kMakeDirectory}))
+                    records::kRename, records::kHardLink, records::kMakeDirectory}) ||
+      name == "disk.exchange" || name == "disk.punch")
     take_change(kind, record);
+  if (name == "disk.write_lost") nodes_.at(node).has_lost_write = true;
   if (name == "disk.write_lost" || name == "disk.write_astray")
-    note_damage(node, record.a, record.b * sim::kSectorBytes,
+    take_damage(node, record.a, record.b * sim::kSectorBytes,
                 (record.b + record.c) * sim::kSectorBytes);
 }
 
@@ -102,14 +107,14 @@ void Encounters::take_change(const trace::Kind& kind, const sim::TraceRecord& re
   const NodeId node(record.node);
   NodeState& state = nodes_.at(node);
   // Damage that the node replaces or removes before it reads it has tested nothing. The record of a
-  // write that is itself damaged comes in the same event as its damage.
+  // write that was lost comes just after that of its damage.
+  const bool is_lost = std::exchange(state.has_lost_write, false);
   std::erase_if(state.unread, [&](const UnreadDamage& damage) {
     if (kind.id == records::kRename.id) return damage.path == record.b;
     if (damage.path != record.a) return false;
     if (kind.id == records::kResize.id) return record.b <= damage.from;
     if (kind.id != records::kWrite.id) return kind.id == records::kRemove.id;
-    return damage.event != record.event && record.b <= damage.from &&
-           damage.to <= record.b + record.c;
+    return !is_lost && record.b <= damage.from && damage.to <= record.b + record.c;
   });
   for (UnreadDamage& damage : state.unread) {
     if (kind.id == records::kRename.id && damage.path == record.a) damage.path = record.b;
@@ -124,8 +129,10 @@ void Encounters::take_change(const trace::Kind& kind, const sim::TraceRecord& re
 void Encounters::take_read(const sim::TraceRecord& record) {
   const std::size_t met =
       std::erase_if(nodes_.at(NodeId(record.node)).unread, [&](const UnreadDamage& damage) {
-        const bool is_read =
-            damage.path == record.a && record.b < damage.to && damage.from < record.b + record.c;
+        const std::uint64_t end = record.b + record.c;
+        const bool overlaps = damage.from == damage.to ? record.b <= damage.to && damage.from <= end
+                                                       : record.b < damage.to && damage.from < end;
+        const bool is_read = damage.is_visible && damage.path == record.a && overlaps;
         if (is_read) ++counts_[damage.period];
         return is_read;
       });
@@ -175,13 +182,15 @@ void Encounters::note_clock_read(NodeId node, bool is_wall_clock) {
   meet(kClockFreeze, node);
 }
 
-void Encounters::note_damage(NodeId node, std::uint64_t path, std::uint64_t from,
+void Encounters::note_truncation(NodeId node, std::uint64_t path, std::uint64_t size) {
+  take_damage(node, path, size, size);
+}
+
+void Encounters::take_damage(NodeId node, std::uint64_t path, std::uint64_t from,
                              std::uint64_t to) {
-  const std::uint64_t event = cluster_.simulation().events();
   for (const FaultKind kind : {kBitRot, kTruncateFile, kLostWrite, kMisdirectedWrite}) {
     const std::vector<std::size_t> periods = in_force(kind, node);
-    if (!periods.empty())
-      return nodes_.at(node).unread.push_back({periods.back(), event, path, from, to});
+    if (!periods.empty()) return nodes_.at(node).unread.push_back({periods.back(), path, from, to});
   }
 }
 

@@ -13,8 +13,8 @@
 
 namespace plumbline::scenarios {
 
-// Counts, for each fault of a simulated run, the calls and packets of the nodes that have met it.
-// It listens to the trace and the network, and changes neither.
+// Counts, for each fault of a simulated run, the calls and packets of unchanged servers that have
+// met it. It listens to the trace and the network, and changes neither.
 //
 // Invariant: a count only grows, and only by something that happened at a node or on a link of its
 // fault, after that fault began.
@@ -37,8 +37,8 @@ class Encounters {
   void note_power_loss(NodeId node);
   void note_mistake(NodeId node, FaultKind kind);
   void note_clock_read(NodeId node, bool is_wall_clock);
-  // A fault in force has changed or removed the bytes [from, to) of this file.
-  void note_damage(NodeId node, std::uint64_t path, std::uint64_t from, std::uint64_t to);
+  // `path` is a name of the trace, and `size` is what is left of the file.
+  void note_truncation(NodeId node, std::uint64_t path, std::uint64_t size);
   bool has_unread_damage(NodeId node) const;
 
   // `period` is an index of SimCluster::fault_periods(). Always 0 for Evidence::kApplied.
@@ -47,22 +47,25 @@ class Encounters {
   std::string describe() const;
 
  private:
+  // The bytes [from, to) of a file. The range of a truncation is empty, and lies at the new end.
   struct UnreadDamage {
     std::size_t period = 0;
-    std::uint64_t event = 0;
     std::uint64_t path = 0;  // as the trace names it
     std::uint64_t from = 0;
     std::uint64_t to = 0;
+    bool is_visible = false;  // a host's files show damage only from its next start on
   };
   struct NodeState {
     std::uint64_t changes = 0;  // of its files, since its last loss of power
     bool has_changed_disk = false;
     std::optional<TrueTime> changed_data_at = {};
     std::vector<UnreadDamage> unread = {};
+    bool has_lost_write = false;  // whose own record is still to come
   };
 
   void take(const trace::Kind& kind, const sim::TraceRecord& record);
   void take_change(const trace::Kind& kind, const sim::TraceRecord& record);
+  void take_damage(NodeId node, std::uint64_t path, std::uint64_t from, std::uint64_t to);
   void take_read(const sim::TraceRecord& record);
   void take_packet(sim::Harm harm, NodeId from, NodeId to);
   // The periods of this kind that affect the node now.

@@ -55,6 +55,7 @@ Status ServerCluster::open_hosts() {
   options.on_clock_read = [this](NodeId host, bool is_wall_clock) {
     encounters_->note_clock_read(host, is_wall_clock);
   };
+  options.has_unread_damage = [this](NodeId host) { return encounters_->has_unread_damage(host); };
   const auto hosts = hosts::Hosts::open(simulation(), std::move(options));
   if (!hosts) return hosts.error();
   commands_ = std::make_shared<HostCommands>(

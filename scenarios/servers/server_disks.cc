@@ -65,12 +65,11 @@ bool ServerCluster::truncate_file(NodeId node, std::int64_t bytes, const Key& wh
   const std::optional<std::string> path = choose_file(node, which);
   if (!path) return false;
   sim::Inode& content = **simulation().disk(node).find(*path);
-  const std::uint64_t size = content.size();
-  content.resize_durably(size - std::min(size, static_cast<std::uint64_t>(bytes)));
+  content.resize_durably(content.size() -
+                         std::min(content.size(), static_cast<std::uint64_t>(bytes)));
   const std::uint64_t name = simulation().trace().name(*path);
   simulation().tell(kTruncated, name, content.size());
-  // A read that ends at the new end has met the cut.
-  encounters_->note_damage(node, name, std::max<std::uint64_t>(content.size(), 1) - 1, size);
+  encounters_->note_truncation(node, name, content.size());
   ++nodes_state_.at(node).truncations;
   return true;
 }

@@ -44,13 +44,8 @@ void ServerCluster::begin_run() {
       *this, scenario(), recorder(), *script_, script_clients_, server_->addresses, clients(),
       fault_periods(), kLogFolder, file().declared().start_within, start_clients, end_faults_,
       [this](NodeId node) { return disk_was_damaged(node); },
-      [this](std::size_t period) {
-        const scenarios::FaultPeriod& one = fault_periods()[period];
-        return shape_of(one.fault.kind).evidence == scenarios::Evidence::kDamageRead
-                   ? one.struck
-                   : encounters_->count(period) > 0;
-      },
-      store_observer_, [this] { return encounters_->describe(); }});
+      [this](std::size_t period) { return encounters_->count(period) > 0; }, store_observer_,
+      [this] { return encounters_->describe(); }});
   run_->lead(*nemesis_);
   encounters_.emplace(
       *this, nemesis_->torment(),

@@ -12,6 +12,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/marks.h"
 #include "nodes/fiber/fiber.h"
+#include "sim/disk_records.h"
 #include "sim/file_system.h"
 #include "sim/hosts/file_contents.h"
 
@@ -30,7 +31,9 @@ class FilePart final : public Part {
  public:
   explicit FilePart(Link& link) : link_(link), disk_(link.world) {
     if (!link.is_server()) return;
-    send(file_note::Mount{combine(link.simulation.random().seed(), link.world.self.value)});
+    send(file_note::Mount{
+        combine(link.simulation.random().seed(), link.world.self.value),
+        link.options.has_unread_damage && link.options.has_unread_damage(link.world.self)});
     for (const char* folder : {"data", "tmp"}) adopt_directories(folder);
     std::map<std::uint64_t, std::uint64_t> ids;  // by Inode::id()
     for (const auto& [path, name] : disk_.state().names()) {
@@ -191,6 +194,12 @@ class FilePart final : public Part {
 
   void on(const file_note::NoSpace& note) {
     disk_.record_failure(Failure::kFull, file_of(note.file).path, 0, 0);
+  }
+
+  void on(const file_note::Read& note) {
+    link_.world.trace.emit(sim::disk_records::kReadAfterDamage,
+                           link_.simulation.trace().name(files_.at(note.id).path), note.range.from,
+                           note.range.to - note.range.from);
   }
 
   void on(const file_note::ReadFailed& note) {

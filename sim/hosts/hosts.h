@@ -62,6 +62,8 @@ struct Options {
   std::function<void(NodeId server, const std::string& path)> on_write = {};
   // Called after each step in which a program of the host has read the time.
   std::function<void(NodeId host, bool is_wall_clock)> on_clock_read = {};
+  // Asked at each boot. If so, the trace has a record for each read of that server's files.
+  std::function<bool(NodeId server)> has_unread_damage = {};
 };
 
 // The supervisor of one run. A Host keeps it alive.

@@ -109,6 +109,11 @@ struct SpaceUsed {
 struct NoSpace {
   Target file;
 };
+// Or a mapping. Only with Mount::reports_reads.
+struct Read {
+  std::uint64_t id;
+  Extent range;
+};
 struct ReadFailed {
   std::uint64_t id;
   std::int64_t offset;
@@ -152,14 +157,15 @@ struct Evict {
 
 using ToSimulator =
     Vocabulary<Note::Topic::kFiles, Create, Link, Remove, Rename, Forget, Write, MappedPage, Resize,
-               Allocate, Punch, ReplaceEnd, SetAttributes, Touch, SpaceUsed, NoSpace, ReadFailed,
-               WriteFailed, StrayWrite, Sync, SyncAll, SyncServers, Wait, Evict>;
+               Allocate, Punch, ReplaceEnd, SetAttributes, Touch, SpaceUsed, NoSpace, Read,
+               ReadFailed, WriteFailed, StrayWrite, Sync, SyncAll, SyncServers, Wait, Evict>;
 
 // ---- To the supervisor
 
 // The first note of a server. Its Restore and Link notes follow, parents first.
 struct Mount {
   std::uint64_t order_of_names;  // a seed that is the same for each start
+  bool reports_reads;
 };
 struct Restore {
   std::uint64_t id;  // 0 for a directory

@@ -50,7 +50,7 @@ bool write_file(Mirror& mirror, Thread& thread, const Call& call) {
 
 // The kernel makes the read, so this looks at the file only if something may be special.
 bool check_read(Mirror& mirror, Thread& thread, const Call& call) {
-  if (!mirror.may_fail_reads() && !mirror.has_direct_files && !has_flags(call)) return false;
+  if (!mirror.must_see_reads() && !mirror.has_direct_files && !has_flags(call)) return false;
   const RealFile file = borrow_file(mirror.program, thread, call.int_arg(0));
   if (!file.exists()) return false;
   const Transfer transfer = transfer_of(mirror.program, thread, call, /*is_write=*/false);
@@ -58,6 +58,7 @@ bool check_read(Mirror& mirror, Thread& thread, const Call& call) {
   if (access.offset.value_or(position_of(file)) < file.status.st_size)
     require_aligned(file, access, alignment_of(transfer.buffers));
   fail_read_by_chance(mirror, file, access.offset);
+  mirror.report_read(file, access.offset, access.size);
   // All bytes are in memory, so the flags mean nothing. Some kernels refuse them for such a file.
   const auto read = [&thread, call](const file_note::Done& /*done*/) {
     if (has_flags(call)) thread.complete(call.with(5, 0));

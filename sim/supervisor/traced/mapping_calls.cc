@@ -76,6 +76,7 @@ void map(Mirror& mirror, ReadOnlyMappings& read_only, Thread& thread, const Call
   if (file.record == nullptr) return;
   const long address = thread.attempt(call);
   if (address < 0) return;
+  mirror.report_read(file, static_cast<std::int64_t>(call.args[5]), call.args[1]);
   if (call.args[2] & PROT_WRITE) return mirror.watch_pages(file);
   read_only[address] = std::max(read_only[address], address + call.args[1]);
 }

@@ -49,6 +49,11 @@ void Mirror::take(const Note& note) {
   std::visit([this](const auto& one) { on(one); }, file_note::ToSupervisor::decode(note));
 }
 
+void Mirror::on(const file_note::Mount& mount) {
+  order_of_names_ = mount.order_of_names;
+  reports_reads_ = mount.reports_reads;
+}
+
 void Mirror::on(const file_note::Condition& condition) {
   space.capacity = condition.capacity;
   space.is_full = condition.is_full;
@@ -139,6 +144,15 @@ void Mirror::report_write(RealFile& file, std::int64_t offset, std::string bytes
     send(file_note::Write{id, offset, std::move(bytes)});
   }
   touch(file);
+}
+
+void Mirror::report_read(const RealFile& file, std::optional<std::int64_t> offset,
+                         std::uint64_t size) {
+  if (!reports_reads_ || id_of(file) == 0) return;
+  const std::int64_t from = offset ? *offset : position_of(file);
+  if (from < 0 || from > file.status.st_size) return;
+  const auto count = std::min(size, static_cast<std::uint64_t>(file.status.st_size - from));
+  send(file_note::Read{id_of(file), {from, from + static_cast<std::int64_t>(count)}});
 }
 
 void Mirror::report_size(RealFile& file, std::int64_t size) {

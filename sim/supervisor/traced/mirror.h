@@ -61,6 +61,8 @@ class Mirror {
   // Sets the time of the last change to now.
   void touch(RealFile& file);
   void report_write(RealFile& file, std::int64_t offset, std::string bytes);
+  // Only after damage to the disk. Without an offset, the read begins at the file's position.
+  void report_read(const RealFile& file, std::optional<std::int64_t> offset, std::uint64_t size);
   void report_size(RealFile& file, std::int64_t size);
   // After one of the file's names has been removed. `file` is from before that.
   void release(const RealFile& file);
@@ -70,7 +72,7 @@ class Mirror {
   std::int64_t count_fitting(const RealFile& file, std::int64_t from, std::int64_t to);
   // Throws ENOSPC unless `fits`.
   void require_space(const RealFile& file, bool fits);
-  bool may_fail_reads() const { return read_error_ppm_ > 0; }
+  bool must_see_reads() const { return read_error_ppm_ > 0 || reports_reads_; }
   bool draws_error(bool is_write);
 
   // `then` runs at the start of a later step, outside of any thread.
@@ -122,7 +124,7 @@ class Mirror {
     std::map<std::int64_t, std::uint64_t> hashes = {};  // of pages that the disk has, by offset
   };
 
-  void on(const file_note::Mount& mount) { order_of_names_ = mount.order_of_names; }
+  void on(const file_note::Mount& mount);
   void on(const file_note::Restore& restore);
   void on(const file_note::Link& link);
   void on(const file_note::Condition& condition);
@@ -147,6 +149,7 @@ class Mirror {
   std::set<std::string> stray_mappings_;
   std::map<std::uint64_t, Then> requests_;
   std::uint64_t last_request_ = 0;
+  bool reports_reads_ = false;
   bool has_failed_syncs_ = false;
   std::int64_t reported_space_ = -1;
   std::uint64_t read_error_ppm_ = 0;

@@ -1,15 +1,19 @@
 #include "sim/supervisor/traced/children.h"
 
+#include <asm/prctl.h>
 #include <fmt/format.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <csignal>
 #include <ctime>
 #include <fstream>
 #include <string>
+#include <utility>
 
 #include "nodes/base/assert.h"
 #include "sim/supervisor/lines.h"
@@ -48,6 +52,7 @@ Children::Children(std::chrono::milliseconds hang_after, unsigned steps_on_one_c
 }
 
 Children::~Children() {
+  set_own_cpuid_trap(false);
   const itimerval off{};
   ::setitimer(ITIMER_REAL, &off, nullptr);
   for (const pid_t process : processes_) ::kill(process, SIGKILL);
@@ -69,6 +74,7 @@ void Children::begin_step() {
 }
 
 void Children::end_step() {
+  set_own_cpuid_trap(false);
   if (++steps_ % steps_on_one_core_ == 0)
     ::sched_setaffinity(0, sizeof allowed_cores_, &allowed_cores_);
 }
@@ -77,17 +83,27 @@ void Children::move_to_own_core(pid_t thread, int& core) const {
   if (core != core_) pin_to_core(thread, core = core_);
 }
 
+void Children::set_own_cpuid_trap(bool traps) {
+  if (std::exchange(traps_cpuid_, traps) != traps)
+    ::syscall(SYS_arch_prctl, ARCH_SET_CPUID, !traps);
+}
+
 int Children::kill(pid_t process) {
   if (processes_.erase(process) != 0) ::kill(process, SIGKILL);
-  return wait(process);
+  return wait_among(-1, process);
 }
 
 int Children::wait(pid_t thread) {
-  // The end of a process is reported only after those of all its threads, so this takes any status.
+  // The end of a process is reported only after those of all its threads, so the wait for a first
+  // thread takes any status. That makes the kernel look at every thread of the run.
+  return wait_among(processes_.contains(thread) ? -1 : thread, thread);
+}
+
+int Children::wait_among(pid_t wanted, pid_t thread) {
   while (!early_.contains(thread)) {
     if (is_check_due != 0) check_cpu_time(thread);
     int status = 0;
-    const pid_t found = ::waitpid(-1, &status, __WALL);
+    const pid_t found = ::waitpid(wanted, &status, __WALL);
     PLUMB_ASSERT(found > 0 || errno == EINTR);
     if (found < 0) continue;
     early_[found] = status;

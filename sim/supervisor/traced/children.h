@@ -11,6 +11,9 @@
 namespace plumbline::programs::supervisor {
 
 // The real processes of the program: waits for them, limits their CPU time, and ends them.
+//
+// Invariants: wait() returns each status once, and only for the thread that it belongs to. The
+// supervisor executes cpuid only after set_own_cpuid_trap(false).
 class Children {
  public:
   explicit Children(std::chrono::milliseconds hang_after, unsigned steps_on_one_core = 1);
@@ -26,6 +29,10 @@ class Children {
   void end_step();
   // `core` is where the thread was last, and is updated.
   void move_to_own_core(pid_t thread, int& core) const;
+  // Whether the instruction cpuid traps in the supervisor itself. The kernel writes a register of
+  // the processor at each switch between two threads that differ in this. In a virtual machine
+  // that can be most of the cost of a stop, so during a step the supervisor follows its threads.
+  void set_own_cpuid_trap(bool traps);
   // Returns the status of waitpid at the thread's next stop or end. Throws at a hang, and if
   // SIGKILL has come from outside.
   int wait(pid_t thread);
@@ -35,6 +42,7 @@ class Children {
   void forget(pid_t thread) { early_.erase(thread); }
 
  private:
+  int wait_among(pid_t wanted, pid_t thread);
   void check_cpu_time(pid_t thread);
 
   std::chrono::milliseconds hang_after_;
@@ -43,6 +51,7 @@ class Children {
   cpu_set_t allowed_cores_{};
   unsigned steps_ = 0;
   int core_ = -1;
+  bool traps_cpuid_ = false;
   std::set<pid_t> processes_;
   std::map<pid_t, int> early_;  // statuses that came during a wait for another thread
 };

@@ -6,6 +6,10 @@ namespace plumbline::programs::supervisor {
 
 bool install_filter(Passing passing) {
   scmp_filter_ctx filter = ::seccomp_init(SCMP_ACT_TRACE(0));
+#if SCMP_VER_MAJOR > 2 || SCMP_VER_MINOR >= 5
+  // A binary tree in place of a list: the kernel runs the filter for each number when it loads it.
+  if (passing != Passing::kNothing) ::seccomp_attr_set(filter, SCMP_FLTATR_CTL_OPTIMIZE, 2);
+#endif
   int error = 0;
   for (const CallRow& row : call_rows()) {
     if (passing == Passing::kNothing) break;

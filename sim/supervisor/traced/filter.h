@@ -2,6 +2,8 @@
 
 #include "sim/supervisor/traced/call_table.h"
 
+// The seccomp filter. Invariant: a call that stops is one that Treatment::lets_pass() rejects,
+// unless nothing passes. dispatch.cc asserts that.
 namespace plumbline::programs::supervisor {
 
 // Which calls go to the kernel without a stop.

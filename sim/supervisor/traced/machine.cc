@@ -13,6 +13,7 @@
 #include <climits>
 #include <cstring>
 
+#include "nodes/base/assert.h"
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/host.h"
 
@@ -35,6 +36,24 @@ void emulate_cpuid(user_regs_struct& registers) {
   registers.rcx = c;
   registers.rdx = d;
 }
+
+// Reads a page at a time, because each read is a system call.
+class StackReader {
+ public:
+  explicit StackReader(const Thread& thread) : thread_(thread) {}
+
+  Word word_at(Word address) {
+    PLUMB_ASSERT(address % sizeof(Word) == 0);
+    const Word page = address / kPageBytes * kPageBytes;
+    if (std::exchange(page_, page) != page) thread_.read(page, words_.data(), kPageBytes);
+    return words_[(address - page) / sizeof(Word)];
+  }
+
+ private:
+  const Thread& thread_;
+  Word page_ = 0;
+  std::array<Word, kPageBytes / sizeof(Word)> words_{};
+};
 
 // Runtimes look up the name of their host, and this one needs no name server.
 utsname name_of_machine(const Program& program) {
@@ -101,11 +120,12 @@ void prepare_executable(Program& program, Thread& thread) {
   });
   // The stack has argc, the arguments and a null, the variables and a null, and the auxiliary
   // vector.
+  StackReader stack(thread);
   Word at = thread.registers().rsp;
-  at += (thread.load<Word>(at) + 2) * sizeof(Word);
-  while (thread.load<Word>(at) != 0) at += sizeof(Word);
+  at += (stack.word_at(at) + 2) * sizeof(Word);
+  while (stack.word_at(at) != 0) at += sizeof(Word);
   for (at += sizeof(Word);; at += sizeof(Elf64_auxv_t)) {
-    const auto entry = thread.load<Elf64_auxv_t>(at);
+    const Elf64_auxv_t entry{stack.word_at(at), {stack.word_at(at + sizeof(Word))}};
     if (entry.a_type == AT_NULL) return;
     if (entry.a_type == AT_RANDOM) write_random(program, thread, entry.a_un.a_val, 16);
     if (entry.a_type != AT_SYSINFO_EHDR) continue;
@@ -135,6 +155,7 @@ bool emulate_instruction(Program& program, Thread& thread) {
     registers.rdx = ticks >> 32;
     if (is_rdtscp) registers.rcx = 0;
   } else if (code.starts_with("\x0f\xa2")) {
+    program.children.set_own_cpuid_trap(false);
     emulate_cpuid(registers);
   } else {
     return false;

@@ -121,7 +121,9 @@ bool handle_process_call(Program& program, Thread& thread, const Call& call) {
     case SYS_setsid: handle_group_call(program, thread, call); break;
     case SYS_setrlimit: check_limit(thread, call.int_arg(0), call.args[1]); break;
     case SYS_prlimit64: check_limit(thread, call.int_arg(1), call.args[2]); [[fallthrough]];
-    case SYS_get_robust_list: thread.attempt(call.with(0, program.real_id(call.int_arg(0)))); break;
+    case SYS_get_robust_list:
+      if (call.int_arg(0) != 0) thread.attempt(call.with(0, program.real_id(call.int_arg(0))));
+      break;
     case SYS_capget:
     case SYS_capset: handle_capabilities(program, thread, call); break;
     case SYS_prctl: handle_prctl(thread, call); break;

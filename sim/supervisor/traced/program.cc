@@ -248,6 +248,7 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   child.command = thread.command;
   if (host != nullptr) child.started = scheduler.now();
   child.scratch = thread.scratch;
+  child.traps_cpuid = thread.traps_cpuid;
   child.settings = thread.settings;
   child.creator = flags & CLONE_THREAD ? thread.creator : thread.id;
   if ((flags & CLONE_THREAD) == 0) {

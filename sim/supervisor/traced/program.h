@@ -51,7 +51,6 @@ struct Thread : Tracee {
   bool is_in_vfork = false;
   bool waits_for_disk = false;  // no signal ends that wait, and on_wake may begin the next one
   bool has_exited = false;
-  bool traps_cpuid = true;
   int signal = 0;                        // delivered when the thread runs again
   std::function<void(WokenBy)> on_wake;  // completes the call in which the thread waits
   // What a blocked call needs when the thread repeats it.

@@ -16,6 +16,7 @@
 #include <tuple>
 #include <utility>
 
+#include "nodes/base/assert.h"
 #include "sim/supervisor/lines.h"
 
 namespace plumbline::programs::supervisor {
@@ -49,6 +50,7 @@ std::map<std::string, Word> signal_masks(pid_t thread) {
 int Tracee::resume(int request, int signal) {
   if (std::exchange(has_changed_registers_, false)) ::ptrace(PTRACE_SETREGS, tid_, 0, &registers_);
   children_.move_to_own_core(tid_, core_);
+  children_.set_own_cpuid_trap(traps_cpuid);
   ::ptrace(static_cast<decltype(PTRACE_CONT)>(request), tid_, 0, long{signal});
   const int status = children_.wait(tid_);
   if (WIFSTOPPED(status)) ::ptrace(PTRACE_GETREGS, tid_, 0, &registers_);
@@ -88,11 +90,16 @@ void Tracee::answer(long result) {
   registers_.rax = result;
 }
 
-long Tracee::replace_call(const Call& call, bool may_block) {
-  const user_regs_struct before = registers_;
+void Tracee::set_call(const Call& call) {
   user_regs_struct& r = change_registers();
   r.orig_rax = call.number;
   std::tie(r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9) = std::tuple_cat(call.args);
+}
+
+long Tracee::replace_call(const Call& call, bool may_block) {
+  const user_regs_struct before = registers_;
+  user_regs_struct& r = registers_;
+  set_call(call);
   // To the call, the pending interrupt looks like a signal: it does what it can at once, and
   // returns where it would sleep. The interrupt then stops the thread before the kernel restarts
   // the call.
@@ -123,21 +130,28 @@ void Tracee::without_signals(const std::function<void()>& work) const {
 }
 
 void Tracee::before_entry(const std::function<void()>& work) {
-  constexpr long kSyscallInLoop = 0xfceb050f;  // 1: syscall; jmp 1b
-  finish();
+  // 1: xchg %rax, %rbx; mov %ebp, %eax; syscall; jmp 1b
+  // The filter stops each getpid of this loop, and rbx then has the result of the call before it.
+  constexpr Word kCallsInLoop = 0xf8eb'050f'e889'9348;
   const user_regs_struct entry = registers_;
   const long code = ::ptrace(PTRACE_PEEKTEXT, tid_, entry.rip, 0);
-  if (::ptrace(PTRACE_POKETEXT, tid_, entry.rip, kSyscallInLoop) != 0)
+  if (::ptrace(PTRACE_POKETEXT, tid_, entry.rip, kCallsInLoop) != 0)
     throw cannot_trace(fmt::format("no access to its code: {}", std::strerror(errno)));
-  without_signals(work);
+  change_registers().rbp = SYS_getpid;
+  without_signals([&] {
+    resume_within_call(PTRACE_CONT);
+    work();
+  });
   ::ptrace(PTRACE_POKETEXT, tid_, entry.rip, code);
   change_registers() = entry;
+  answer(0);  // the result of the exec
 }
 
 long Tracee::inject(const Call& call) {
-  answer(SYS_getpid);  // the loop makes this call next, and the filter stops it
+  PLUMB_ASSERT(is_before_call() && this->call().number == SYS_getpid);
+  set_call(call);
   resume_within_call(PTRACE_CONT);
-  return attempt(call);
+  return static_cast<long>(registers_.rbx);
 }
 
 void Tracee::read(Word address, void* into, std::size_t size) const {

@@ -40,6 +40,9 @@ inline void fail_unless(bool condition, int error) {
 }
 
 // One thread under ptrace. The thread is stopped, except during run(), attempt() and finish().
+//
+// Invariant: registers() are those with which the thread goes on. A change reaches the kernel when
+// the thread next runs.
 class Tracee {
  public:
   // The result of an attempt that would have blocked. Unless the caller answers the call, the
@@ -79,6 +82,7 @@ class Tracee {
   // Runs `work`, which may use inject(), before the first instruction of a new executable.
   // REQUIRES: the thread has stopped at an exec.
   void before_entry(const std::function<void()>& work);
+  // For a call that does not block.
   long inject(const Call& call);
 
   void read(Word address, void* into, std::size_t size) const;
@@ -105,7 +109,11 @@ class Tracee {
   // Where the supervisor finds a file that the thread has open.
   std::string path_of(int descriptor) const;
 
+  // An exec turns the trap off, and the next stop at a call turns it on.
+  bool traps_cpuid = false;
+
  private:
+  void set_call(const Call& call);
   long replace_call(const Call& call, bool may_block);
   int resume(int request, int signal);
   void resume_within_call(int request);

@@ -162,6 +162,7 @@ int open_once(NodeVfs& vfs, const char* path, std::shared_ptr<Kind>& kept, sqlit
     Status intact;
     if constexpr (std::is_same_v<Kind, WalFile>) {
       intact = made->check_synced_frames();
+      if (intact) intact = made->write_unsynced_frames_again();
     } else if constexpr (std::is_same_v<Kind, PageFile>) {
       const Result<bool> is_own = has_own_log(disk, path);
       intact = is_own ? made->load_hashes(/*is_foreign=*/!*is_own) : is_own.error();

@@ -191,6 +191,11 @@ Result<std::uint64_t> WalFile::find_last_commit() {
   }
 }
 
+std::uint64_t WalFile::synced_bytes() const {
+  const std::string& note = note_.text();
+  return parse_number<std::uint64_t>(note.substr(note.find('-') + 1)).value_or(0);
+}
+
 Status WalFile::check_synced_frames() {
   if (Status found = note_.read(); !found || note_.text().empty()) return found;
   const std::string& note = note_.text();
@@ -199,7 +204,7 @@ Status WalFile::check_synced_frames() {
   // Lost writes can leave the first part of an earlier log.
   is_dropped_ = has_own_mark(header) && !note.starts_with(hex16(salt_));
 
-  const auto synced = parse_number<std::uint64_t>(note.substr(note.find('-') + 1)).value_or(0);
+  const std::uint64_t synced = synced_bytes();
   if (synced == 0) return {};
   const Result<std::uint64_t> end = is_dropped_ ? std::uint64_t{0} : find_last_commit();
   if (!end) return end.error();
@@ -210,6 +215,21 @@ Status WalFile::check_synced_frames() {
   // The database has none of these frames or all of them, so it is whole without the log.
   if (!*is_half) return {};
   return Error{Errc::kCorrupt, path_ + " is damaged after byte " + std::to_string(*end), true};
+}
+
+// If an earlier process has met a failed sync, the page cache may hold frames that it calls clean
+// and the disk lacks. The next sync would then vouch for them, and a checkpoint rely on them.
+Status WalFile::write_unsynced_frames_again() {
+  const Result<std::uint64_t> end = is_dropped_ ? std::uint64_t{0} : find_last_commit();
+  if (!end) return end.error();
+  for (std::uint64_t at = synced_bytes(); at < *end; at += kUnwrittenBytesMax) {
+    Bytes bytes(std::min<std::uint64_t>(*end - at, kUnwrittenBytesMax), '\0');
+    if (const auto count = OverflowingFile::read(at, bytes); !count) return count.error();
+    // A full file system that copies on write refuses this, and the node must start nevertheless.
+    const Status written = write_in_place(at, bytes);
+    if (!written) return written.error().code == Errc::kNoSpace ? Status() : written;
+  }
+  return {};
 }
 
 // The hash changes the page, so SQLite's checksum is computed again.

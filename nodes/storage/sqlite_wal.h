@@ -29,6 +29,8 @@ class WalFile final : public OverflowingFile {
   // Call it before SQLite reads the log, because SQLite takes damage for the end of the log.
   // Errors: kCorrupt if the database needs frames that are damaged.
   Status check_synced_frames();
+  // Call it after that.
+  Status write_unsynced_frames_again();
   Result<std::size_t> read(std::uint64_t offset, std::span<char> into) override;
   // The frames of a small commit reach the disk in one call.
   Status write(std::uint64_t offset, BytesView bytes) override;
@@ -56,6 +58,7 @@ class WalFile final : public OverflowingFile {
   };
 
   Result<std::uint64_t> find_last_commit();
+  std::uint64_t synced_bytes() const;
   Status note_synced(std::uint64_t bytes);
   Status begin_log(BytesView header);
   Status check_frame(std::uint64_t offset, const char* frame) const;

@@ -45,7 +45,11 @@ TEST_P(ControllerCrashes, InAnyDiskCallLoseNoAcknowledgedKey) {
 
 INSTANTIATE_TEST_SUITE_P(, ControllerCrashes, storage::kCrashes, storage::name_of_crash);
 
-// The test of the test above.
+TEST(ControllerFailedSyncs, LoseNothingAtTheNextLossOfPower) {
+  ControllerCrashes::node().expect_recovery_after_failed_syncs(/*seeds=*/600, /*calls=*/150);
+}
+
+// The test of the crashes above.
 TEST(ControllerCrashesControl, ADiskThatLiesAboutSyncsLosesKeys) {
   constexpr std::uint64_t kEnough = 50 / storage::kStride + 1;
   EXPECT_EQ(ControllerCrashes::node().count_broken(storage::kNothingSurvives, /*lying_sync=*/true,

@@ -50,7 +50,11 @@ TEST_P(EtcdCrashes, InAnyDiskCallLetEachCommandTakeEffectOnce) {
 
 INSTANTIATE_TEST_SUITE_P(, EtcdCrashes, storage::kCrashes, storage::name_of_crash);
 
-// The test of the test above.
+TEST(EtcdFailedSyncs, LoseNothingAtTheNextLossOfPower) {
+  EtcdCrashes::node().expect_recovery_after_failed_syncs(/*seeds=*/300, /*calls=*/150);
+}
+
+// The test of the crashes above.
 TEST(EtcdCrashesControl, ADiskThatLiesAboutSyncsLosesCommands) {
   constexpr std::uint64_t kEnough = 50 / storage::kStride + 1;
   EXPECT_EQ(

@@ -30,13 +30,14 @@ struct CrashingNode {
     std::string halted;
   };
 
+  static void tune(replica::ReplicaOptions& options) {
+    options.snapshot_log_entries = 4;
+    options.raft.trailing_entries = 1;
+  }
+
   // The node dies in disk call `call` after its election, and then later in each start until a
   // start succeeds.
   Run run(std::uint64_t call, const Crash& crash, bool lying_sync) const {
-    const auto tune = [](replica::ReplicaOptions& options) {
-      options.snapshot_log_entries = 4;
-      options.raft.trailing_entries = 1;
-    };
     Cluster cluster({.nodes = 1,
                      .seed = call + 1,
                      .options = crash.options(kOnly),
@@ -61,6 +62,41 @@ struct CrashingNode {
       simulation.crash_in_disk_call(kOnly, crash.kind, next);
     }
     return run;
+  }
+
+  // A sync fails, and the node halts. Its next start may find bytes in the cache that the disk
+  // lacks, and loses its power in one of its first `calls` calls.
+  Run run_with_failed_sync(std::uint64_t seed, std::uint64_t calls) const {
+    Cluster cluster({.nodes = 1, .seed = seed, .tune = tune, .make = make});
+    sim::Simulation& simulation = cluster.simulation;
+    cluster.elect();
+    simulation.set_disk_faults(kOnly, {.sync_error_ppm = 80'000});
+    Run run;
+    const auto done = cluster.start_client(
+        [&](Yield& yield, World& world) { run.found = use(yield, world, cluster.server(kOnly)); });
+    const auto is_down_before_the_end = [&] {
+      simulation.run_until([&] { return *done || !simulation.is_up(kOnly); },
+                           simulation.now() + seconds(2'000));
+      return !*done && !simulation.is_up(kOnly);
+    };
+    run.died = is_down_before_the_end();
+    if (!run.died) return run;
+    simulation.set_disk_faults(kOnly, {});
+    simulation.start(kOnly);
+    simulation.crash_in_disk_call(kOnly, sim::CrashKind::kPower, seed % calls);
+    if (is_down_before_the_end()) simulation.start(kOnly);
+    if (is_down_before_the_end()) run.halted = simulation.halted(kOnly);
+    return run;
+  }
+
+  void expect_recovery_after_failed_syncs(std::uint64_t seeds, std::uint64_t calls) const {
+    std::uint64_t halts = 0;
+    for (std::uint64_t seed = 1; seed <= seeds; seed += kStride) {
+      const Run one = run_with_failed_sync(seed, calls);
+      EXPECT_EQ(one.found, expected) << "seed " << seed << ": " << one.halted;
+      halts += one.died ? 1 : 0;
+    }
+    EXPECT_GT(halts, seeds / kStride / 2);
   }
 
   // The number of runs in which the client has read something else, or the node did not start.

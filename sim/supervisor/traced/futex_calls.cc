@@ -1,3 +1,6 @@
+// Invariant: no thread waits for a futex in the kernel. Each wait is one of the scheduler, for an
+// event that some wake can match.
+
 #include <fmt/format.h>
 #include <linux/futex.h>
 #include <sys/syscall.h>
@@ -34,6 +37,7 @@ Event futex_at(const Thread& thread, Word address, bool is_private) {
 }
 
 void wait_for_futex(Program& program, Thread& thread, const Call& call, const Event& event) {
+  PLUMB_ASSERT(event.kind == Event::kFutex && event.bits != 0);
   const bool is_absolute = (call.int_arg(1) & FUTEX_CMD_MASK) == FUTEX_WAIT_BITSET;
   const int clock = call.args[1] & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
   const Word time = call.args[3];

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "nodes/base/assert.h"
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/host.h"
 
@@ -26,6 +27,7 @@ bool is_of_machine(const Program& program, const std::string& path) {
 }
 
 void add_input(Program& program, const std::string& path) {
+  PLUMB_ASSERT(path.starts_with('/'), path);
   if (program.known_inputs.insert(path).second) program.new_inputs.push_back(path);
 }
 

@@ -3,6 +3,8 @@
 #include "sim/supervisor/traced/program.h"
 
 // Collects the paths of the machine that a program uses, in Program::new_inputs.
+//
+// Invariant: each path is absolute, and is added once.
 namespace plumbline::programs::supervisor {
 
 // Before the models see the call. Returns whether the call is a *lookup*: it only asks about a name

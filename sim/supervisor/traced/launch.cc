@@ -14,6 +14,7 @@
 #include <csignal>
 #include <cstring>
 
+#include "nodes/base/assert.h"
 #include "real/descriptors/close_from.h"
 #include "sim/supervisor/lines.h"
 
@@ -93,7 +94,10 @@ Tracee launch(const Invocation& invocation, const std::array<int, 3>& streams, C
   for (const int end : gate) ::close(end);
   Tracee tracee(children, child);
   while (WIFSTOPPED(status) && status >> 16 != PTRACE_EVENT_EXEC) status = tracee.run();
-  if (WIFSTOPPED(status)) return tracee;
+  if (WIFSTOPPED(status)) {
+    PLUMB_ASSERT(tracee.call().number == SYS_execve);
+    return tracee;
+  }
   if (WIFSIGNALED(status) || WEXITSTATUS(status) == kFilterFailed) {
     throw cannot_trace("the kernel refuses the seccomp filter or the trap for rdtsc");
   }

@@ -18,6 +18,8 @@ struct Invocation {
 };
 
 // Starts a process with these three standard streams, and returns it stopped at its exec.
+// Invariant: the process is traced before it has the filter, and no instruction of the program has
+// run yet. Throws Stopped.
 Tracee launch(const Invocation& invocation, const std::array<int, 3>& streams, Children& children,
               Passing passing);
 

@@ -1,3 +1,6 @@
+// Invariants: an executable has its scratch memory, its clock and its random bytes before its first
+// instruction. cpuid traps from its first stop at a call until its next exec.
+
 #include <asm/prctl.h>
 #include <cpuid.h>
 #include <elf.h>
@@ -112,6 +115,7 @@ long write_random(Program& program, Thread& thread, Word address, Word size) {
 void prepare_executable(Program& program, Thread& thread) {
   constexpr Word kSegmentOf64BitCode = 0x33;
   if (thread.registers().cs != kSegmentOf64BitCode) throw cannot_trace("it is a 32-bit program");
+  PLUMB_ASSERT(!thread.traps_cpuid);
   Word vdso = 0;
   thread.before_entry([&] {
     thread.scratch = thread.inject(
@@ -136,6 +140,7 @@ void prepare_executable(Program& program, Thread& thread) {
 
 // Some processors lack this trap. probe_machine() reports that.
 void trap_cpuid(Thread& thread) {
+  PLUMB_ASSERT(thread.traps_cpuid && thread.is_before_call());
   thread.attempt({SYS_arch_prctl, {ARCH_SET_CPUID, 0}});
   thread.repeat();
 }

@@ -1,3 +1,6 @@
+// Invariants: a process has a thread that has not exited, and only its first thread stays after its
+// exit. An id of the program passes through Program::real_id() before the kernel sees it.
+
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -7,6 +10,7 @@
 #include <climits>
 #include <csignal>
 
+#include "nodes/base/assert.h"
 #include "sim/supervisor/traced/calls.h"
 
 namespace plumbline::programs::supervisor {
@@ -17,8 +21,10 @@ void exit_thread(Program& program, Thread& thread) {
   program.scheduler.make_call_instant();
   int alive = 0;
   for (const auto& [id, other] : program.threads) {
+    PLUMB_ASSERT(!other.has_exited || id == other.process);
     alive += other.process == thread.process && !other.has_exited;
   }
+  PLUMB_ASSERT(alive >= 1);
   if (alive == 1) {
     thread.change_registers().orig_rax = SYS_exit_group;
     return;

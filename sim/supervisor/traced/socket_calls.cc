@@ -1,3 +1,5 @@
+// Invariant: a bind or a connect that comes here never reaches the kernel.
+
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -7,6 +9,7 @@
 #include <cerrno>
 #include <cstddef>
 
+#include "nodes/base/assert.h"
 #include "sim/supervisor/traced/calls.h"
 
 namespace plumbline::programs::supervisor {
@@ -94,7 +97,10 @@ bool handle_socket_call(Program& program, Thread& thread, const Call& call) {
         translate_id_at(program, thread, call.args[3]);
       break;
     case SYS_bind:
-    case SYS_connect: refuse_address(program, thread, call); break;
+    case SYS_connect:
+      refuse_address(program, thread, call);
+      PLUMB_ASSERT(!thread.is_before_call());
+      break;
     default: return false;
   }
   return true;

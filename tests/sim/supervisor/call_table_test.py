@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 from supervised import Supervised
-from support.program import ROOT, given, main
+from support.program import ROOT, SKIPPED, given, main
 from support.waiting import SECONDS_MAX
 
 PAGE = ROOT / "docs/testing/system-calls.md"
@@ -59,16 +59,18 @@ class CallTable(Supervised):
     # The supervisor asserts that a handler takes such a call, so these two end early if none does.
     def test_the_models_of_a_node_take_the_calls_of_their_rows(self):
         numbers = self.left_to_models(3)
-        self.assertEqual(self.output([sys.executable, "-c", MAKE_CALLS, *numbers]), numbers)
+        for init in ({}, {"strace": True}):  # which must cope with the arguments too
+            self.assertEqual(self.output([sys.executable, "-c", MAKE_CALLS, *numbers], init=init),
+                             numbers)
 
     def test_the_models_of_a_host_take_the_calls_of_their_rows(self):
         numbers = self.left_to_models(2)
         command = shlex.join([sys.executable, "-c", MAKE_CALLS, *numbers])
-        run = subprocess.run([given.on_hosts, "1:" + command], text=True, capture_output=True,
-                             check=False, timeout=SECONDS_MAX)
-        if run.stderr.startswith("cannot create a user namespace"):
+        run = subprocess.run([given.on_hosts, "--strace", "1", "1:" + command], text=True,
+                             capture_output=True, check=False, timeout=SECONDS_MAX)
+        if run.returncode == SKIPPED:
             self.skipTest(run.stderr)
-        self.assertEqual(run.stdout.split(), numbers, run.stderr)
+        self.assertEqual(run.stdout.split(), numbers, run.stderr[-2000:])
 
     def test_a_number_without_a_row_fails_as_on_an_older_kernel(self):
         node = self.start([sys.executable, "-c", "import ctypes; libc = ctypes.CDLL(None, "

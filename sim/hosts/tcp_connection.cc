@@ -172,7 +172,7 @@ void TcpConnection::retransmit(Duration pause) {
     without_progress_ = without_progress_ + pause;
     without_answer_ = without_answer_ + pause;
     is_stalled_ = is_stalled_ || is_cut_off();
-    stream().probe();
+    probe();
     retransmit(std::min(pause * 2, kRetransmissionMax));
   });
 }
@@ -187,8 +187,14 @@ void TcpConnection::keep_alive(std::int64_t unanswered) {
   if (retransmission_) return again(keepalive_idle_, 0);
   if (unanswered > 0 && (user_timeout_.ns > 0 ? idle >= user_timeout_ : unanswered >= probes_max_))
     return fail(ETIMEDOUT);
-  stream().probe();
+  probe();
   again(keepalive_interval_, unanswered + 1);
+}
+
+// A reader that waits for room does not see a reset.
+void TcpConnection::probe() {
+  if (stream().end().broken) return fail(ECONNRESET);
+  stream().probe();
 }
 
 // TCP adapts its timeout to a link that is only slow, so such a link stalls nothing.

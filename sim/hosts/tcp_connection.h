@@ -54,6 +54,7 @@ class TcpConnection {
   void on_acknowledgement();
   void retransmit(Duration pause);
   void keep_alive(std::int64_t unanswered);
+  void probe();
   bool is_cut_off() const;
   void set_timer(TimerId& timer, Duration delay, UniqueFunction<void()> call);
   template <class SocketNote>

@@ -192,6 +192,16 @@ TEST_F(Sockets, WriterWaitsWithoutALimitForAPeerThatDoesNotRead) {
   EXPECT_EQ(pass(seconds(3010)), "5000000;");
 }
 
+TEST_F(Sockets, ResetReachesASocketWithFullBuffers) {
+  python(kOne, "c = create_server(('', 80)).accept()[0]; c.sendall(bytes(5_000_000))");
+  python(kTwo, R"(import select; c = dial(); time.sleep(3); c.send(b'a')
+errors = select.poll(); errors.register(c, 0); errors.poll()
+show(errno.errorcode.get, c.getsockopt(SOL_SOCKET, SO_ERROR)))");
+  simulation.power_loss(kOne);
+  simulation.start(kOne);
+  EXPECT_EQ(pass(seconds(5)), "ECONNRESET;");
+}
+
 TEST_F(Sockets, PeerWithoutPowerIsSilentUntilItGetsBytes) {
   connect_and("show(c.recv, 1)");
   simulation.power_loss(kOne);

@@ -46,7 +46,7 @@ class Inode {
   struct Version {
     std::uint64_t sector;
     Sector bytes;
-    bool is_before_cut;  // the file has since been cut off within this page
+    std::uint64_t first_sync;  // that covers newer bytes
   };
   struct Slot {
     std::shared_ptr<Page> cached;  // null reads as zeros
@@ -79,8 +79,8 @@ class Inode {
   void reserve(std::uint64_t size);
   // Like resize(), but a loss of power cannot undo it.
   void resize_durably(std::uint64_t size);
-  // Makes a resize durable: what it has cut off from the last page cannot return.
-  void resize_platter(std::uint64_t size);
+  // Makes only the size durable. What a cut has cleared in the last page is an unsynced write.
+  void set_durable_size(std::uint64_t size) { durable_size_ = size; }
   bool is_dirty() const;
   // The least and the greatest size since the last sync.
   std::pair<std::uint64_t, std::uint64_t> unsynced_sizes() const;
@@ -103,7 +103,7 @@ class Inode {
     std::uint64_t number = 0;
   };
   SyncPoint begin_sync();
-  // Covers only the pages of [from, to), and the size that is needed to read them.
+  // Covers only the pages of [from, to), and the size that is needed to read the dirty ones.
   SyncPoint begin_sync(std::uint64_t from, std::uint64_t to);
   void finish_sync(const SyncPoint& point);
   // The sync failed: of what it covered, the sectors for which `survives` says so became durable,
@@ -143,6 +143,7 @@ class Inode {
   void make_durable(Slot& slot, std::uint8_t sectors, const std::shared_ptr<const Page>& content);
   void settle(Slot& slot, const SyncPoint::Covered& covered);
   Slot* take_turn(const SyncPoint& point, std::uint64_t page);
+  void cut_platter(std::uint64_t size);
   void finish_size(const SyncPoint& point);
   void apply(Slot& slot, std::uint64_t sector, const SectorFate& fate);
   template <class Which>

@@ -115,11 +115,9 @@ void FileSystem::write(const Name& file, std::string_view path, std::uint64_t of
 void FileSystem::resize(const Name& file, std::string_view path, std::uint64_t size) {
   const std::uint64_t old_size = file.file->size();
   if (size == old_size) return;
-  if (size < old_size && journal_.is_ordered()) {
-    journal_.cut(state_, file, std::string(path), size, size);
-  } else {
-    journal_.note_size(state_, file, size);
-  }
+  // ext4 grows a file of fallocate in steps, and XFS first writes what was appended.
+  if (size > old_size) journal_.note_size(state_, file, size);
+  if (journal_.is_ordered()) journal_.cut(state_, file, std::string(path), size, size);
   file.file->resize(size);
   disk_.tell(disk_records::kResize, name_in_trace(path), size);
   crash_if_armed();
@@ -198,6 +196,8 @@ Status FileSystem::sync(Yield& yield, const Name& file, const std::string& path,
   if (inode != nullptr) {
     const bool is_whole = scope.from == 0 && scope.to >= inode->size();
     point = is_whole ? inode->begin_sync() : inode->begin_sync(scope.from, scope.to);
+    if (journal_.is_ordered())
+      point.size = std::max(point.size, journal_.size_after_commit(*inode));
     last = std::max(last, journal_.needed_for_data(*inode, point));
   }
   const auto store = [&](const std::function<void()>& write) {

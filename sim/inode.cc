@@ -81,7 +81,7 @@ void Inode::note_overwritten(Slot& slot, std::uint64_t sector) {
   const auto is_own = [sector](const auto& version) { return version.sector == sector; };
   if (std::cmp_equal(std::ranges::count_if(versions, is_own), kVersionsMax))
     versions.erase(std::ranges::find_if(versions, is_own));
-  Sector& before = versions.emplace_back(Version{sector, {}, false}).bytes;
+  Sector& before = versions.emplace_back(Version{sector, {}, sync_number_ + 1}).bytes;
   std::memcpy(before.data(), sector_of(content(slot.cached), sector), kSectorBytes);
 }
 
@@ -198,33 +198,26 @@ void Inode::resize(std::uint64_t size) {
   // What is cut off becomes zeros in the cache, so that growing again shows zeros; on the platter it
   // is as before.
   clear(size, size_);
-  if (const auto last = slots_.find(size / kPageBytes); size < size_ && last != slots_.end()) {
-    for (Version& version : last->second.overwritten) version.is_before_cut = true;
-  }
   if (size < size_) reserved_pages_ = 0;
   note_size(size);
   reserve(size);
 }
 
-void Inode::resize_platter(std::uint64_t size) {
+// What lies after the end of the file reads as zeros should the file grow again.
+void Inode::cut_platter(std::uint64_t size) {
   durable_size_ = size;
   const auto last = slots_.find(size / kPageBytes);
   const std::uint64_t used = size % kPageBytes;
   if (used == 0 || last == slots_.end()) return;
   Slot& slot = last->second;
   if (slot.durable != nullptr) std::memset(writable(slot.durable).data() + used, 0, kPageBytes - used);
-  for (Version& version : slot.overwritten) {
-    const std::uint64_t start = version.sector * kSectorBytes;
-    const std::uint64_t kept = std::clamp(size, start, start + kSectorBytes) - start;
-    if (version.is_before_cut) std::memset(version.bytes.data() + kept, 0, kSectorBytes - kept);
-  }
 }
 
 void Inode::resize_durably(std::uint64_t size) {
   // A sync in flight must still make its size durable.
   if (finished_sync_ < sync_number_) finish_sync(begin_sync());
   replace_pages(pages_for(size));
-  resize_platter(size > size_ ? size : std::min(size, durable_size_));
+  cut_platter(size > size_ ? size : std::min(size, durable_size_));
   note_size(size);
   size_in_sync_ = durable_size_;
   least_size_ = greatest_size_ = size;
@@ -244,6 +237,7 @@ bool Inode::is_dirty() const {
 }
 
 Inode::SyncPoint Inode::begin_sync() {
+  size_in_sync_ = size_;
   SyncPoint point = begin_sync(0, UINT64_MAX);
   dirty_from_ = point.pages.empty() ? UINT64_MAX : point.pages.front().page;
   dirty_to_ = point.pages.empty() ? 0 : point.pages.back().page + 1;
@@ -252,14 +246,15 @@ Inode::SyncPoint Inode::begin_sync() {
 
 Inode::SyncPoint Inode::begin_sync(std::uint64_t from, std::uint64_t to) {
   SyncPoint point;
-  // It may finish after a sync that began earlier, and must not take back that one's size.
-  point.size = size_in_sync_ = std::min(size_, std::max(size_in_sync_, to));
   point.number = ++sync_number_;
   for (auto one = slots_.lower_bound(std::max(dirty_from_, from / kPageBytes));
        one != slots_.end() && one->first < dirty_to_ && one->first * kPageBytes < to; ++one) {
     const Slot& slot = one->second;
     if (slot.dirty != 0) point.pages.push_back({one->first, slot.dirty, slot.cached});
   }
+  const std::uint64_t end = point.pages.empty() ? 0 : (point.pages.back().page + 1) * kPageBytes;
+  // It may finish after a sync that began earlier, and must not take back that one's size.
+  point.size = size_in_sync_ = std::max(size_in_sync_, std::min({end, to, size_}));
   return point;
 }
 
@@ -287,8 +282,11 @@ void Inode::settle(Slot& slot, const SyncPoint::Covered& covered) {
     }
     slot.dirty = static_cast<std::uint8_t>(slot.dirty & ~bit_of(i));
   }
-  std::erase_if(slot.overwritten,
-                [&](const auto& version) { return (slot.dirty & bit_of(version.sector)) == 0; });
+  std::erase_if(slot.overwritten, [&](const Version& version) {
+    const bool is_older = (covered.sectors & bit_of(version.sector)) != 0 &&
+                          version.first_sync <= slot.first_sync;
+    return is_older || (slot.dirty & bit_of(version.sector)) == 0;
+  });
   if (slot.overwritten.empty()) slot.overwritten.shrink_to_fit();
 }
 
@@ -377,8 +375,6 @@ void Inode::lose_power(
 void Inode::lose_power(
     const std::function<SectorFate(std::uint64_t sector, std::uint32_t versions)>& fate,
     std::uint64_t size) {
-  // What lies after the end of the file is not part of it, and reads as zeros should the file grow
-  // again.
   replace_pages(pages_for(size));
   for (auto& [page, slot] : slots_) {
     for (std::uint64_t i = 0; i < kSectorsPerPage && slot.dirty != 0; ++i) {
@@ -388,7 +384,7 @@ void Inode::lose_power(
           slot.overwritten, [sector](const auto& version) { return version.sector == sector; });
       apply(slot, sector, fate(sector, static_cast<std::uint32_t>(1 + older)));
     }
-    if (page == size / kPageBytes) resize_platter(size);
+    if (page == size / kPageBytes) cut_platter(size);
     slot = {slot.durable, slot.durable};
   }
   size_ = durable_size_ = size_in_sync_ = least_size_ = greatest_size_ = size;

@@ -73,11 +73,21 @@ void Journal::cut(DiskState& disk, const Name& file, std::string path, std::uint
   changes_.push_back({number, file, std::move(path), {}, std::move(cut)});
 }
 
-std::uint64_t Journal::last_cut_of(const Inode& file) const {
+const Journal::Change* Journal::find_last_cut(const Inode& file) const {
   for (const Change& change : std::views::reverse(changes_)) {
-    if (change.cut && change.file.file.get() == &file) return change.number;
+    if (change.cut && change.file.file.get() == &file) return &change;
   }
-  return 0;
+  return nullptr;
+}
+
+std::uint64_t Journal::last_cut_of(const Inode& file) const {
+  const Change* const last = find_last_cut(file);
+  return last != nullptr ? last->number : 0;
+}
+
+std::uint64_t Journal::size_after_commit(const Inode& file) const {
+  const Change* const last = find_last_cut(file);
+  return last != nullptr ? last->cut->size : file.durable_size();
 }
 
 // Linux allocates blocks and sets the size at some time after the write. It may have done so at
@@ -88,7 +98,7 @@ std::uint64_t Journal::needed_for_data(const Inode& file, const Inode::SyncPoint
   const File& one = files_.at(file.id());
   last = std::max(last, one.creation);
   if (const auto size = one.sizes.lower_bound(point.size); size != one.sizes.end())
-    last = point.size > file.durable_size() ? std::max(last, size->second) : last;
+    last = point.size > size_after_commit(file) ? std::max(last, size->second) : last;
   for (const Inode::SyncPoint::Covered& covered : point.pages) {
     if (one.new_pages.contains(covered.page)) last = std::max(last, one.new_pages.at(covered.page));
   }
@@ -123,7 +133,7 @@ bool Journal::has_pending(const DiskState& disk, std::uint64_t last) const {
 }
 
 void Journal::apply(const Change& change) {
-  if (change.cut) change.file.file->resize_platter(change.cut->size);
+  if (change.cut) change.file.file->set_durable_size(change.cut->size);
 }
 
 void Journal::commit(DiskState& disk, std::uint64_t last) {

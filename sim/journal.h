@@ -25,7 +25,7 @@ namespace plumbline::sim {
 // a pending cut has replaced are all that is needed to undo it.
 class Journal {
  public:
-  // The end of a file has been cut off or replaced.
+  // A call has set the size of a file, and replaced its pages from some place on.
   struct Cut {
     std::uint64_t size;  // that it leaves on the disk
     std::uint64_t first_page;
@@ -63,6 +63,7 @@ class Journal {
   std::uint64_t last_change_of(const DiskState& disk, const Name& file,
                                const std::string& path) const;
   std::uint64_t last_cut_of(const Inode& file) const;
+  std::uint64_t size_after_commit(const Inode& file) const;
   bool has_pending(const DiskState& disk, std::uint64_t last) const;
   // Makes all changes durable up to the number `last`.
   void commit(DiskState& disk, std::uint64_t last);
@@ -100,6 +101,7 @@ class Journal {
   };
 
   File& unsynced(const Name& file);
+  const Change* find_last_cut(const Inode& file) const;
   static void apply(const Change& change);
 
   std::deque<Change> changes_;

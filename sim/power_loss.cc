@@ -16,7 +16,7 @@ constexpr trace::Kind kNameLost{"disk.name_lost",
 constexpr trace::Kind kBytesLost{"disk.bytes_lost",
                                  "loses {c} unsynced bytes of {a:name} at offset {b}"};
 constexpr trace::Kind kTruncationLost{"disk.truncation_lost",
-                                      "loses an unsynced truncation of {a:name}"};
+                                      "loses an unsynced change of the size of {a:name}"};
 constexpr trace::Kind kAttributesLost{
     "disk.attributes_lost", "loses an unsynced change of the mode, owner or space of {a:name}"};
 constexpr trace::Kind kBlockTorn{"disk.block_torn",

@@ -282,16 +282,47 @@ TEST(FileSystem, AModeCanBeLost) {
   EXPECT_EQ(modes, (std::set<std::uint32_t>{0, 0600}));
 }
 
-TEST(FileSystem, BytesThatWereCutOffDuringASyncDoNotReturn) {
+TEST(FileSystem, PagesThatWereCutOffDuringASyncDoNotReturn) {
   const auto work = [](Mounted& m) {
     const Name file = m.put("f", std::string(9000, 'a'));
     m.world.tasks.spawn("cut", [&](Yield&) {
-      m.files.resize(file, "f", 3);
+      m.files.resize(file, "f", 4096);
       m.files.resize(file, "f", 5000);
     });
     m.sync("f");
   };
-  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:3a ", "f:3a4093_ ", "f:3a4997_ "}));
+  EXPECT_EQ(after_power_loss(work), Outcomes{"f:4096a904_ "});
+}
+
+// XFS does this.
+TEST(FileSystem, TheRestOfACutPageReturnsIfItIsNotSynced) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put_synced("f", "aaa");
+    m.files.resize(file, "f", 1);
+    m.files.write(file, "f", 4096, "b");
+    m.sync("f", {.is_data_only = true, .from = 4096, .to = 4097});
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1a4095_1b ", "f:3a4093_1b "}));
+}
+
+TEST(FileSystem, ASyncOfARangeKeepsASizeThatACallHasSetButNotThatOfAnAppend) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put("f", "");
+    m.files.resize(file, "f", 8192);
+    m.files.write(file, "f", 8192, "b");
+    m.sync("f", {.is_data_only = true, .from = 0, .to = 4096});
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:8192_ ", "f:8193_ ", "f:8192_1b "}));
+}
+
+TEST(FileSystem, AWriteDuringASyncBringsBackNoOlderBytes) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put("f", "a");
+    m.files.write(file, "f", 0, "b");
+    m.world.tasks.spawn("write", [&](Yield&) { m.files.write(file, "f", 0, "c"); });
+    m.sync("f");
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1b ", "f:1c "}));
 }
 
 TEST(FileSystem, BytesThatArriveDuringASyncAreNotCovered) {

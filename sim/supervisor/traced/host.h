@@ -58,7 +58,6 @@ struct Host {
   std::int64_t servers;
   std::vector<std::string> host_folders;
   Program& program;
-  std::uint64_t seed;
   KernelState& kernel;
   std::vector<Note> notes = {};                     // for the simulator, at the end of the step
   std::vector<std::unique_ptr<Model>> models = {};  // in the order of Note::Topic

@@ -18,11 +18,14 @@ namespace {
 constexpr off_t kDiskBytes = off_t{4} << 30;
 constexpr off_t kBlockBytes = 4096;
 // EXT4_IOC_SHUTDOWN and EXT4_GOING_FLAGS_NOLOGFLUSH, which older kernel headers do not export.
+// XFS has the same numbers.
 constexpr unsigned long kShutDown = _IOR('X', 125, std::uint32_t);
 constexpr std::uint32_t kWithoutFlush = 2;
 // By default ext4 commits every 5 s, and syncs a file that replaces another. Both would hide a
 // missing sync.
 constexpr const char* kMountOptions = "commit=600,noauto_da_alloc,noinit_itable";
+// No blocks are reserved, so the disk becomes full for root too.
+constexpr const char* kMkfsOptions = "-m 0 -E lazy_journal_init=1,nodiscard";
 
 Handle open_path(const std::filesystem::path& path, int flags) {
   return Handle(::open(path.c_str(), flags | O_CLOEXEC, 0600));
@@ -32,16 +35,20 @@ Handle open_path(const std::filesystem::path& path, int flags) {
 
 Result<std::unique_ptr<LoopDisk>> LoopDisk::open(const std::string& folder,
                                                  std::filesystem::path mount_point) {
+  return open(folder, std::move(mount_point), {"ext4", kMkfsOptions, kMountOptions, MS_LAZYTIME});
+}
+
+Result<std::unique_ptr<LoopDisk>> LoopDisk::open(const std::string& folder,
+                                                 std::filesystem::path mount_point, Format format) {
+  const std::string mkfs = "mkfs." + format.type + " -q " + format.mkfs_options + " ";
   const std::string path = folder + "/image";
   const Handle image = open_path(path, O_RDWR | O_CREAT | O_EXCL);
   if (image.get() < 0 || ::unlink(path.c_str()) != 0 || ::ftruncate(image.get(), kDiskBytes) != 0)
     return system_failure("cannot create " + path);
   ::mkdir(mount_point.c_str(), 0755);
-  std::unique_ptr<LoopDisk> disk(new LoopDisk(std::move(mount_point)));
+  std::unique_ptr<LoopDisk> disk(new LoopDisk(std::move(mount_point), std::move(format)));
   Status done = disk->attach(image.get());
-  // No blocks are reserved, so the disk becomes full for root too.
-  if (done)
-    done = run_script("mkfs.ext4 -q -m 0 -E lazy_journal_init=1,nodiscard " + disk->device_);
+  if (done) done = run_script(mkfs + disk->device_);
   if (done) done = disk->mount();
   if (!done) return done.error();
   return disk;
@@ -64,8 +71,8 @@ Status LoopDisk::attach(int image) {
 }
 
 Status LoopDisk::mount() {
-  if (::mount(device_.c_str(), mount_point_.c_str(), "ext4", MS_RELATIME | MS_LAZYTIME,
-              kMountOptions) != 0)
+  if (::mount(device_.c_str(), mount_point_.c_str(), format_.type.c_str(),
+              MS_RELATIME | format_.mount_flags, format_.mount_options.c_str()) != 0)
     return system_failure("cannot mount " + device_);
   return {};
 }

@@ -8,12 +8,22 @@
 
 namespace plumbline::harness {
 
-// An ext4 on a loop device. Its image has no name, and the kernel frees the device with its last
-// user. So both end with the harness. Errors: kIo.
+// A file system on a loop device. Its image has no name, and the kernel frees the device with its
+// last user. So both end with the harness. Errors: kIo.
 class LoopDisk {
  public:
+  struct Format {
+    std::string type;  // ext4 or xfs
+    std::string mkfs_options = {};
+    std::string mount_options = {};
+    unsigned long mount_flags = 0;
+  };
+
   // The sparse image takes space in `folder`. REQUIRES: this thread has a mount namespace of its
   // own.
+  static Result<std::unique_ptr<LoopDisk>> open(const std::string& folder,
+                                                std::filesystem::path mount_point, Format format);
+  // With an ext4 that writes as little as possible by itself.
   static Result<std::unique_ptr<LoopDisk>> open(const std::string& folder,
                                                 std::filesystem::path mount_point);
   ~LoopDisk();
@@ -29,11 +39,13 @@ class LoopDisk {
   Status set_full(bool is_full);
 
  private:
-  explicit LoopDisk(std::filesystem::path mount_point) : mount_point_(std::move(mount_point)) {}
+  LoopDisk(std::filesystem::path mount_point, Format format)
+      : mount_point_(std::move(mount_point)), format_(std::move(format)) {}
   Status attach(int image);
   Status mount();
 
   const std::filesystem::path mount_point_;
+  const Format format_;
   std::string device_;
   Handle attached_{-1};
   bool has_power_ = true;

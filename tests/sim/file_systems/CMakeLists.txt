@@ -1,0 +1,5 @@
+file(GLOB sources CONFIGURE_DEPENDS *.cc)
+add_executable(crash_oracle ${sources})
+target_link_libraries(crash_oracle PRIVATE scenarios_hosts real_harness fmt::fmt)
+plumbline_test(file_systems . $<TARGET_FILE:crash_oracle> --sequences 10)
+plumbline_test(file_systems_Long . $<TARGET_FILE:crash_oracle> --sequences 500)

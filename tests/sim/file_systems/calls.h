@@ -1,0 +1,41 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "real/harness/hosts/handle.h"
+
+namespace plumbline::oracle {
+
+// Each call is one line, such as "write a 100 20 O_DSYNC". README.md lists them.
+using Calls = std::vector<std::string>;
+
+Calls split_calls(std::string_view text);  // at each "; "
+std::string join_calls(const Calls& calls);
+// Such a call stands for what the kernel may do by itself. Only real file systems get it.
+inline bool is_of_kernel(std::string_view call) { return call.starts_with('~'); }
+
+// Makes calls in the working directory. Their files stay open and mapped until the call "close",
+// or until the end of this object, because a close can start a write-back.
+class Caller {
+ public:
+  // Returns a line for each call that has failed, except for those of the kernel.
+  std::string perform(const Calls& calls);
+
+ private:
+  struct Call;
+
+  bool perform(const Call& call);
+  bool write(const Call& call);
+  bool use_mapping(const Call& call);
+  int open(const std::string& path, int flags);
+
+  std::vector<harness::Handle> files_;
+  std::vector<std::shared_ptr<void>> mappings_;
+  harness::Handle held_{-1};  // the file "@"
+  char letter_ = 'a';         // fills the next write
+};
+
+}  // namespace plumbline::oracle

@@ -1,6 +1,7 @@
 #include "scenarios/explore/occasional_faults.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "scenarios/spec/fault_kinds.h"
@@ -12,6 +13,10 @@ namespace {
 using enum FaultKind;
 
 constexpr std::uint64_t kHalfPpm = 500'000;
+// Of a failed sync, and of a loss of power on a slow disk. Each hits only one moment, at which a
+// wrong server often has nothing to lose.
+constexpr int kRepetitions = 4;
+constexpr std::int64_t kSlowPercent = 20'000;
 
 Key occasional_key(const char* what) { return Key("swarm.occasional", what); }
 
@@ -24,30 +29,41 @@ bool is_on(FaultKind kind, std::uint64_t seed) {
 }
 
 std::vector<FaultKind> draw_kinds(const std::vector<FaultKind>& allowed, KeyedRandom& random) {
-  std::vector<FaultKind> kinds;
+  std::vector<FaultKind> on;
   for (const FaultKind kind : allowed) {
     if (!is_on(kind, random.seed())) continue;
-    const std::uint64_t place = random.below(occasional_key(name_of(kind)), kinds.size() + 1);
-    kinds.insert(kinds.begin() + static_cast<std::ptrdiff_t>(place), kind);
+    const std::uint64_t place = random.below(occasional_key(name_of(kind)), on.size() + 1);
+    on.insert(on.begin() + static_cast<std::ptrdiff_t>(place), kind);
   }
-  if (std::ranges::none_of(kinds, fails_calls)) return kinds;
+  std::vector<FaultKind> kinds;
+  for (const FaultKind kind : on) {
+    const bool is_repeated = kind == kDiskSyncError || kind == kDiskSlow;
+    for (int i = 0; i < (is_repeated ? kRepetitions : 1); ++i) {
+      kinds.push_back(kind);
+      if (kind == kDiskSlow) kinds.push_back(kPowerLoss);
+    }
+  }
+  if (std::ranges::none_of(on, fails_calls)) return kinds;
   if (random.chance(occasional_key("restarts"), kHalfPpm)) kinds.push_back(kKill);
   kinds.push_back(kPowerLoss);
-  if (std::ranges::count(kinds, kDiskFull) > 0) kinds.push_back(kDiskFull);
+  if (std::ranges::count(on, kDiskFull) > 0) kinds.push_back(kDiskFull);
   return kinds;
 }
 
-// Only a wrong clock needs time. An error waits for a call, and a restart for the recovery.
+// Only a wrong clock and a slow disk need time. An error waits for a call, and the fault after a
+// restart waits for the recovery.
 Duration draw_length(FaultKind kind, const Pacing& pacing, KeyedRandom& random, const Key& key) {
   const auto longest_ms = static_cast<std::uint64_t>(pacing.length_ms.high);
-  const std::uint64_t ms = kind == kClockStep ? random.between(key, longest_ms / 2, longest_ms)
-                                              : random.between(key, 0, longest_ms / 4);
+  const std::uint64_t ms = kind == kClockStep  ? random.between(key, longest_ms / 2, longest_ms)
+                           : kind == kDiskSlow ? random.between(key, longest_ms / 8, longest_ms / 4)
+                                               : random.between(key, 0, longest_ms / 8);
   return milliseconds(std::max<std::int64_t>(1, static_cast<std::int64_t>(ms)));
 }
 
 // Errors of a few calls let the next ones succeed, which a server must not take for a repair. The
 // clock goes back by 2 s to about half an hour.
 std::int64_t draw_amount(FaultKind kind, KeyedRandom& random, const Key& key) {
+  if (kind == kDiskSlow) return kSlowPercent;
   if (kind == kClockStep) return -(std::int64_t{2'000} << random.below(key, 11));
   if (shape_of(kind).evidence != Evidence::kFailedCall) return 0;
   return random.chance(key, kHalfPpm) ? 1'000'000 : 200'000;
@@ -58,15 +74,15 @@ std::int64_t draw_amount(FaultKind kind, KeyedRandom& random, const Key& key) {
 void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
   const ServerSpec& server = *drawn.program->server;
   const Pacing& pacing = *server.pacing;
-  const auto node = static_cast<std::uint32_t>(
-      1 +
-      random.below(occasional_key("node"), static_cast<std::uint64_t>(drawn.cluster.nodes.low)));
+  const auto nodes = static_cast<std::uint64_t>(drawn.cluster.nodes.low);
+  const auto node = static_cast<std::uint32_t>(1 + random.below(occasional_key("node"), nodes));
   Duration end;
   std::uint32_t id = 0;
   for (const Fault& fault : drawn.faults) {
     end = std::max(end, fault.at + fault.duration);
     id = std::max(id, fault.id);
   }
+  bool follows_slow_disk = false;
   for (const FaultKind kind : draw_kinds(server.occasional_faults, random)) {
     const Key key = occasional_key("fault").with(++id);
     Fault fault{.id = id,
@@ -75,7 +91,11 @@ void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
                 .duration = draw_length(kind, pacing, random, key.of("swarm.length")),
                 .nodes = {node},
                 .amount = draw_amount(kind, random, key.of("swarm.amount"))};
-    if (pacing.await_recovery_ms > 0) fault.await_recovery_ms = pacing.await_recovery_ms;
+    if (std::exchange(follows_slow_disk, kind == kDiskSlow)) {
+      fault.at = end - microseconds(500);
+    } else if (pacing.await_recovery_ms > 0) {
+      fault.await_recovery_ms = pacing.await_recovery_ms;
+    }
     if (pacing.await_effect_ms > 0 && fails_calls(kind))
       fault.await_effect_ms = pacing.await_effect_ms;
     end = fault.at + fault.duration;

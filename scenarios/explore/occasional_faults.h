@@ -12,6 +12,9 @@ namespace plumbline::scenarios {
 // some seeds after a kill. A disk that was full is then full once more, as the last fault, because
 // any restart would hide a server that never writes again.
 //
+// A slow disk ends in a loss of power. It widens the time between a write and its sync, and lets
+// further requests arrive meanwhile.
+//
 // REQUIRES: the scenario is drawn, and its server has a pacing.
 void add_occasional_faults(Scenario& drawn, KeyedRandom& random);
 

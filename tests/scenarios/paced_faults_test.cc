@@ -75,7 +75,7 @@ TEST(OccasionalFaults, AreValidAndEndWithALossOfPowerOrWithoutAnyRestart) {
   pacing.await_effect_ms = 15'000;
   suite.program = {.command = {"server.sh"}};
   suite.program->server = {.pacing = pacing,
-                           .occasional_faults = {kDiskSyncError, kDiskFull, kClockStep}};
+                           .occasional_faults = {kDiskSyncError, kDiskFull, kDiskSlow, kClockStep}};
   std::map<FaultKind, int> endings;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     KeyedRandom random(seed);

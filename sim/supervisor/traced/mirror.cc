@@ -13,6 +13,7 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
+#include "sim/supervisor/traced/file_io.h"
 
 namespace plumbline::programs::supervisor {
 namespace {

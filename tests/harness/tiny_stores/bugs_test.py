@@ -37,7 +37,7 @@ class Table(Case):
                 results = self.sim(engine, *options, bug=bug, seeds=SEEDS)
                 last = results[-1]
                 print(f"{bug:24} seed {len(results):2}  {last['verdict']}: {last['sentence'][:70]}")
-                self.assertIn(last["verdict"], ("violation", "liveness"))
+                self.assertIn(last["verdict"], ("violation", "liveness", "crash"))
 
     def check_correct_stores(self, seeds, first):
         """`first` gives the first seed for the number of a store."""

@@ -79,7 +79,8 @@ std::string failovers_text(const ScriptObserver& script) {
 checker::CheckResult check_script_history(const scenarios::Scenario& scenario,
                                           const checker::History& history,
                                           const checker::CheckOptions& options,
-                                          std::vector<checker::Report> own_reports) {
+                                          std::vector<checker::Report> own_reports,
+                                          bool has_lost_all_nodes) {
   checker::CheckResult checked;
   checked.operations = history.operations.size();
   if (scenario.workloads.front().kind != kOwnWorkload)
@@ -88,7 +89,10 @@ checker::CheckResult check_script_history(const scenarios::Scenario& scenario,
   if (std::ranges::any_of(history.operations, checker::is_final_read)) return checked;
   // Without final reads of all nodes, an element that a read misses may only be late.
   std::vector<checker::Report> reports = std::exchange(checked.reports, {});
-  std::erase_if(reports, [](const checker::Report& one) { return one.topic == "lost-element"; });
+  // And if all nodes may refuse their clients, no key need have been read.
+  std::erase_if(reports, [&](const checker::Report& one) {
+    return one.topic == "lost-element" || (has_lost_all_nodes && one.topic == "never-read");
+  });
   checked.verdict = checker::Verdict::kValid;
   checked.add(std::move(reports));
   return checked;
@@ -405,8 +409,8 @@ void ScriptRun::judge(const checker::CheckOptions& options,
   PLUMB_ASSERT(is_stopped_ && world_.store == nullptr);
   count_evidence(result);
   if (is_interrupted || failure_) drop_final_reads(result.history);
-  result.checked =
-      check_script_history(world_.scenario, result.history, options, std::move(own_reports));
+  result.checked = check_script_history(world_.scenario, result.history, options,
+                                        std::move(own_reports), has_lost_all_nodes());
   decide({is_interrupted, failure_, standstill_, find_untested(result)}, world_.recorder, result);
   result.cautions = list_cautions(options, result);
   if (result.verdict != RunVerdict::kPass) return;

@@ -139,6 +139,14 @@ class Long(Simulated):
         self.assertEqual([one.returncode for one in ran], [PASSED, VIOLATION, VIOLATION, PASSED])
         self.assertIn("unsynced bytes of data/journal", ran[2].stdout)
 
+    def test_dqlite_writes_with_aio_and_has_stale_reads_unless_they_follow_a_write(self):
+        dqlite = f"--server={SERVERS}/dqlite.sh", SERVERS / "failovers.json"
+        told = self.sim(*dqlite, "--max-failures=1", "--out=stale", seeds=8, code=VIOLATION)
+        self.assertIn("linearizability/stale-read", told)
+        run = re.search(r"plumbline replay (\S+)", told)[1]
+        self.assertIn("identical", self.tool("replay", run, code=VIOLATION))
+        self.sim(*dqlite, seeds=2, code=PASSED, READS="after-write")
+
     def test_damage_reaches_the_server(self):
         cut = fault("truncate-file", 2, amount=200)
         self.assertIn("lost", self.sim(self.toy(), self.scenario(cut), code=VIOLATION))

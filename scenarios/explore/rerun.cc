@@ -111,7 +111,8 @@ void warm_up(const RunRequest& request) {
 std::string hash_and_events(const RunRequest& request, const std::string& trace) {
   SimRun run(request);
   run.run();
-  Json answer{{"trace_hash", run.simulation().trace().hash()}, {"events", run.simulation().events()}};
+  Json answer{{"trace_hash", run.simulation().trace().hash()},
+              {"events", run.simulation().events()}};
   if (request.scenario.program) {
     RunResult result;
     if (request.scenario.has_server()) {

@@ -88,12 +88,15 @@ std::string compare_with_linux(RunFile file, const std::string& run_json) {
   file.scenario.disk.file_system.reset();
   const Rerun usual = save_run(file, run_json) ? rerun_in_new_process(run_json, "")
                                                : Rerun{.error = "could not be saved"};
-  if (!usual.ran) return "it is unknown whether this failure needs --file-system posix, because the run without it " + usual.error;
-  if (usual.verdict == name_of(RunVerdict::kPass))
-    return "this failure may need --file-system posix: the same seed passed with what ext4 and XFS can leave";
-  if (usual.verdict == name_of(RunVerdict::kIndeterminate))
-    return "this failure may need --file-system posix: the same seed had no verdict with what ext4 and XFS can leave";
-  return "this failure does not need --file-system posix: the same seed also fails with what ext4 and XFS can leave";
+  if (!usual.ran)
+    return "this failure may need --file-system posix: the run without it " + usual.error;
+  const char* const result =
+      usual.verdict == name_of(RunVerdict::kPass)            ? "passed"
+      : usual.verdict == name_of(RunVerdict::kIndeterminate) ? "had no verdict"
+                                                             : nullptr;
+  return std::string("this failure ") + (result != nullptr ? "may need" : "does not need") +
+         " --file-system posix: the same seed " + (result != nullptr ? result : "also fails") +
+         " with what ext4 and XFS can leave";
 }
 
 Scenario draw_by_its_rules(const Scenario& scenario, KeyedRandom& random) {

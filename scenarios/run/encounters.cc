@@ -97,7 +97,10 @@ void Encounters::take(const trace::Kind& kind, const sim::TraceRecord& record) {
                     records::kRename, records::kHardLink, records::kMakeDirectory}) ||
       name == "disk.exchange" || name == "disk.punch")
     take_change(kind, record);
-  if (name == "disk.write_lost") nodes_.at(node).has_lost_write = true;
+  if (name == "disk.write_lost") {
+    nodes_.at(node).has_lost_write = true;
+    options_.on_lost_write(node);
+  }
   if (name == "disk.write_lost" || name == "disk.write_astray")
     take_damage(node, record.a, record.b * sim::kSectorBytes,
                 (record.b + record.c) * sim::kSectorBytes);

@@ -25,6 +25,7 @@ class Encounters {
     std::function<bool(NodeId)> counts_writes_of = [](NodeId) { return true; };
     std::string data_prefix = {};  // of the files that the mistakes of an operator affect
     std::function<void(NodeId)> on_io_error = [](NodeId) {};
+    std::function<void(NodeId)> on_lost_write = [](NodeId) {};
   };
 
   // The cluster outlives this object, and the torment outlives the last event.

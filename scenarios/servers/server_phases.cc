@@ -52,7 +52,8 @@ void ServerCluster::begin_run() {
       scenarios::Encounters::Options{
           .counts_writes_of = [this](NodeId node) { return run_->counts_writes_of(node); },
           .data_prefix = area_of({}).prefix,
-          .on_io_error = [this](NodeId node) { run_->note_io_error(node); }});
+          .on_io_error = [this](NodeId node) { run_->note_io_error(node); },
+          .on_lost_write = [this](NodeId node) { run_->note_damage(node); }});
 }
 
 void ServerCluster::watch() {

@@ -96,7 +96,7 @@ Problem check_server(const Scenario& scenario) {
         std::string("/program/server/occasional_faults: \"") + name_of(kind) + "\" ";
     if (!seen.insert(kind).second) return given + "appears twice";
     if (!fails_calls(kind) && kind != FaultKind::kClockStep && kind != FaultKind::kDiskSlow)
-      return given + "is not an error of the disk, disk-slow or clock-step; move it to /swarm/kinds";
+      return given + "is not an error of the disk, disk-slow or clock-step; use /swarm/kinds";
   }
   return {};
 }

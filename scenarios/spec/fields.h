@@ -341,7 +341,8 @@ void fields(V& v, ServerSpec& s) {
   v("pacing", s.pacing, {.doc = "Each kind of the swarm occurs, one after another."});
   v("own_faults", s.own_faults, {.doc = "Those of the script that a paced swarm adds."});
   v("occasional_faults", s.occasional_faults,
-    {.doc = "Kinds with which some seeds of a paced swarm end: errors of the disk, disk-slow, and clock-step."});
+    {.doc = "Kinds with which some seeds of a paced swarm end: errors of the disk, disk-slow, "
+            "and clock-step."});
 }
 
 template <class V>

@@ -50,6 +50,9 @@ class Evidence(Faults):
         self.expect(r"pass: .*they caused \d+ damaged read", "log", "--faults=bit-rot", SHORT,
                     script=script + f"start() {{ cksum spare; {SERVE}; }}")
 
+    def test_a_node_restarts_so_that_it_reads_a_lost_write(self):
+        self.expect("violation: .* lost", "log", "--faults=lost-write", SHORT)
+
     def test_a_loss_of_power_counts_for_writes_to_a_mapping_and_for_names(self):
         for engine in ("mapped", "names"):
             with self.subTest(engine):

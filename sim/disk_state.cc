@@ -189,8 +189,8 @@ std::vector<NameChange> DiskState::pending_with_present_paths() const {
   return changes;
 }
 
-// Makes one change durable before the earlier ones. If it passes the move of a directory, or is such
-// a move, the paths inside that directory follow.
+// Makes one change durable before the earlier ones. If it passes the move of a directory, or is
+// such a move, the paths inside that directory follow.
 void DiskState::apply_early(std::size_t index) {
   NameChange change = std::move(pending_[index]);
   pending_.erase(pending_.begin() + static_cast<std::ptrdiff_t>(index));

@@ -195,8 +195,8 @@ void Inode::reserve(std::uint64_t size) {
 }
 
 void Inode::resize(std::uint64_t size) {
-  // What is cut off becomes zeros in the cache, so that growing again shows zeros; on the platter it
-  // is as before.
+  // What is cut off becomes zeros in the cache, so that growing again shows zeros; on the platter
+  // it is as before.
   clear(size, size_);
   if (size < size_) reserved_pages_ = 0;
   note_size(size);
@@ -209,8 +209,8 @@ void Inode::cut_platter(std::uint64_t size) {
   const auto last = slots_.find(size / kPageBytes);
   const std::uint64_t used = size % kPageBytes;
   if (used == 0 || last == slots_.end()) return;
-  Slot& slot = last->second;
-  if (slot.durable != nullptr) std::memset(writable(slot.durable).data() + used, 0, kPageBytes - used);
+  std::shared_ptr<Page>& page = last->second.durable;
+  if (page != nullptr) std::memset(writable(page).data() + used, 0, kPageBytes - used);
 }
 
 void Inode::resize_durably(std::uint64_t size) {

@@ -104,7 +104,8 @@ class DrawnChoices final : public CrashChoices {
       const std::uint64_t reached = below(key.of("disk.torn_block_at"), kSectorsPerPage);
       for (std::uint64_t i = reached; i < kSectorsPerPage; ++i) {
         const std::uint64_t sector = block * kSectorsPerPage + i;
-        if (unsynced.contains(sector) || (sector + 1) * kSectorBytes > file.durable_size()) continue;
+        const bool is_beyond_end = (sector + 1) * kSectorBytes > file.durable_size();
+        if (unsynced.contains(sector) || is_beyond_end) continue;
         file.write_platter(sector * kSectorBytes, zeros);
         engine_.tell(machine_.id, machine_.incarnation, kBlockTorn, file.key(), sector);
         engine_.damages.push_back(

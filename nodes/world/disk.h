@@ -26,8 +26,8 @@ class File {
   virtual Status write(Yield& yield, std::uint64_t offset, BytesView bytes) = 0;
   // Makes all bytes durable that were written to this file before the call. After a failure nobody
   // knows which bytes are durable. A second sync() may succeed without writing them (Rebello and
-  // others, ATC 2020), so the only safe reaction is to stop the node, and to recover from what the
-  // disk holds then. Errors: never kNoSpace.
+  // others, ATC 2020), so the only safe reaction is to stop the node. Its next start may read them
+  // from the cache, and must write them again before it relies on them. Errors: never kNoSpace.
   virtual Status sync(Yield& yield) = 0;
   // Makes the file at least `size` bytes long, with zeros, and reserves space if it can. Durable
   // after sync(). A file system that copies on write may still end a write there with kNoSpace.

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstddef>
+#include <filesystem>
 #include <optional>
 
 #include "nodes/base/assert.h"
@@ -145,7 +146,11 @@ void Aio::submit(const Thread& thread, const std::shared_ptr<Context>& context, 
   };
   const auto request = std::make_shared<Request>(
       Request{context, address, block, RealFile(borrow(block.aio_fildes)), Descriptor()});
-  if (block.aio_flags & IOCB_FLAG_RESFD) request->counter = Descriptor(borrow(block.aio_resfd));
+  if (block.aio_flags & IOCB_FLAG_RESFD) {
+    request->counter = Descriptor(borrow(block.aio_resfd));
+    fail_unless(std::filesystem::read_symlink(request->counter.path()) == "anon_inode:[eventfd]",
+                EINVAL);
+  }
   const RealFile& file = request->file;
   const int kind = block.aio_lio_opcode;
   const bool is_vector = kind == IOCB_CMD_PREADV || kind == IOCB_CMD_PWRITEV;
@@ -180,7 +185,7 @@ void Aio::submit(const Thread& thread, const std::shared_ptr<Context>& context, 
 
 void Aio::carry_out(const std::shared_ptr<Request>& request) {
   const Thread* const thread = owner_of(*request->context);
-  if (thread == nullptr) return;
+  if (thread == nullptr) return complete(*request, -EFAULT);
   RealFile& file = request->file;
   const Transfer& transfer = request->transfer;
   const Access access = request->access();
@@ -217,15 +222,20 @@ void Aio::complete(const Request& request, long result) {
   Context& context = *request.context;
   PLUMB_ASSERT(context.in_flight > 0);
   --context.in_flight;
+  // The request also closes its file, which may release a lock.
+  program_.scheduler.wake({Event::kFiles});
+  program_.scheduler.wake(event_of(context));
   const Thread* const thread = owner_of(context);
   if (thread == nullptr) return;
-  const unsigned tail = thread->load<RingHeader>(context.ring).tail % context.slots;
-  thread->store(slot_address(context.ring, tail),
-                io_event{request.block.aio_data, request.address, result, 0});
-  thread->store(context.ring + offsetof(RingHeader, tail), (tail + 1) % context.slots);
+  try {
+    const unsigned tail = thread->load<RingHeader>(context.ring).tail % context.slots;
+    thread->store(slot_address(context.ring, tail),
+                  io_event{request.block.aio_data, request.address, result, 0});
+    thread->store(context.ring + offsetof(RingHeader, tail), (tail + 1) % context.slots);
+  } catch (const BadAddress&) {
+    return;  // the program has unmapped a part of the ring
+  }
   if (request.counter.get() >= 0) ::eventfd_write(request.counter.get(), 1);
-  program_.scheduler.wake(event_of(context));
-  program_.scheduler.wake({Event::kFiles});
 }
 
 void Aio::get_events(Thread& thread, const Call& call) {

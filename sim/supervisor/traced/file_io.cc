@@ -15,8 +15,6 @@
 
 namespace plumbline::programs::supervisor {
 
-off_t position_of(const RealFile& file) { return ::lseek(file.handle.get(), 0, SEEK_CUR); }
-
 int require_writable(const RealFile& file) {
   const int flags = ::fcntl(file.handle.get(), F_GETFL);
   fail_unless((flags & O_ACCMODE) != O_RDONLY, EBADF);

@@ -26,7 +26,6 @@ struct PlannedWrite {
   file_note::Scope scope() const { return {is_data_only, offset, offset + size}; }
 };
 
-off_t position_of(const RealFile& file);
 // Returns the flags of the descriptor.
 int require_writable(const RealFile& file);
 void require_known_flags(int flags);

@@ -69,6 +69,8 @@ void remove_records_of(std::int64_t node, dev_t kept_device) {
   });
 }
 
+off_t position_of(const RealFile& file) { return ::lseek(file.handle.get(), 0, SEEK_CUR); }
+
 std::string read_bytes(const Descriptor& file, std::int64_t offset, std::int64_t size_max) {
   std::string bytes(size_max, '\0');
   const ssize_t size = ::pread(file.get(), bytes.data(), bytes.size(), offset);

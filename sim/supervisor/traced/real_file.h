@@ -63,6 +63,7 @@ FileRecord& add_record(RealFile& file);
 void remove_record(const struct stat& file);
 void remove_records_of(std::int64_t node, dev_t kept_device = 0);
 
+off_t position_of(const RealFile& file);
 std::string read_bytes(const Descriptor& file, std::int64_t offset, std::int64_t size_max);
 // The parts of [from, to) that are no holes. Moves the descriptor's position.
 std::vector<file_note::Piece> read_pieces(const Descriptor& file, std::int64_t from,

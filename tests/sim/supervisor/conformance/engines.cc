@@ -84,6 +84,10 @@ HOST_CASE(aio_refuses_wrong_requests) {
   SHOW(carry_out(context, request(IOCB_CMD_PWRITE, make("f"), "a", 1, -1)));
   SHOW(carry_out(context, request(IOCB_CMD_FSYNC, make("f"), "a", 1)));
   SHOW(carry_out(context, request(99, make("f"))));
+  iocb without_counter = good;
+  without_counter.aio_flags = IOCB_FLAG_RESFD;
+  without_counter.aio_resfd = good.aio_fildes;
+  SHOW(carry_out(context, without_counter));
 }
 
 HOST_CASE(aio_waits_end_by_time_or_signal) {

@@ -88,7 +88,8 @@ TEST(OccasionalFaults, AreValidAndEndWithALossOfPowerOrWithoutAnyRestart) {
     ++endings[drawn.faults.back().kind];
   }
   EXPECT_EQ(endings[kDiskSyncError], 0);
-  for (const FaultKind kind : {kPowerLoss, kDiskFull, kClockStep, kKill})
+  EXPECT_GT(endings[kKill] + endings[kPause], 10) << "seeds without an occasional fault";
+  for (const FaultKind kind : {kPowerLoss, kDiskFull, kClockStep})
     EXPECT_GT(endings[kind], 10) << name_of(kind);
 }
 

@@ -1,3 +1,8 @@
+// Passes each call about files to its family, and watches the pages of mappings.
+//
+// Invariant: before a host ends, its disk has each change that a program has made, also through a
+// mapping. A loss of power then decides about all of them.
+
 #include "sim/supervisor/traced/file_model.h"
 
 #include <fcntl.h>

@@ -3,9 +3,11 @@
 // Invariant: the kernel makes the change, and the disk gets its note before any thread runs again.
 
 #include <fcntl.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <optional>

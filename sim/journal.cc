@@ -1,7 +1,6 @@
 #include "sim/journal.h"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 #include "nodes/base/assert.h"
@@ -74,10 +73,10 @@ void Journal::cut(DiskState& disk, const Name& file, std::string path, std::uint
 }
 
 const Journal::Change* Journal::find_last_cut(const Inode& file) const {
-  for (const Change& change : std::views::reverse(changes_)) {
-    if (change.cut && change.file.file.get() == &file) return &change;
-  }
-  return nullptr;
+  const auto last = std::find_if(changes_.rbegin(), changes_.rend(), [&](const Change& change) {
+    return change.cut && change.file.file.get() == &file;
+  });
+  return last != changes_.rend() ? &*last : nullptr;
 }
 
 std::uint64_t Journal::last_cut_of(const Inode& file) const {
@@ -200,7 +199,8 @@ std::vector<Journal::Change> Journal::lose_changes(
   std::vector<Change> kept, lost;
   for (Change& change : std::exchange(changes_, {}))
     (survives(change.number) ? kept : lost).push_back(std::move(change));
-  for (Change& change : std::views::reverse(lost)) {
+  for (auto newest = lost.rbegin(); newest != lost.rend(); ++newest) {
+    Change& change = *newest;
     if (change.attributes_before) *change.file.attributes = *change.attributes_before;
     if (!change.cut) continue;
     change.file.file->replace_pages(change.cut->first_page, std::move(change.cut->pages));

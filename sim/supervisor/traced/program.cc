@@ -20,6 +20,7 @@
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/inputs.h"
 #include "sim/supervisor/traced/launch.h"
+#include "sim/supervisor/traced/spin.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -195,9 +196,11 @@ void Program::run_thread(Thread& thread) {
     if (thread.on_wake) std::exchange(thread.on_wake, {})(scheduler.woken_by(thread.id));
     if (thread.waits_for_disk) return;
     clock_page.publish(scheduler, wall_offset);
-    const int signal = std::exchange(thread.signal, 0);
-    const int status = strace ? strace->run(thread.id, thread, signal) : thread.run(signal);
+    const std::optional<int> stop =
+        run_to_next_stop(*this, thread, std::exchange(thread.signal, 0));
     clock_page.count_reads(scheduler);
+    if (!stop) return;
+    const int status = *stop;
     if (!WIFSTOPPED(status)) {
       const bool is_first = thread.id == thread.process;
       return end_process(thread.process,

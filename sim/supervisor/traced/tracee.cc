@@ -64,6 +64,8 @@ void Tracee::resume_within_call(int request) {
 
 int Tracee::run(int signal) { return resume(PTRACE_CONT, signal); }
 
+int Tracee::step(int signal) { return resume(PTRACE_SINGLESTEP, signal); }
+
 void Tracee::finish() { resume_within_call(PTRACE_SYSCALL); }
 
 int Tracee::run_to_result() { return resume(PTRACE_SYSCALL, 0); }

@@ -54,6 +54,8 @@ class Tracee {
   pid_t tid() const { return tid_; }
   // Runs to the next stop, and returns the status of waitpid.
   int run(int signal = 0);
+  // The same, but also stops with SIGTRAP after one instruction.
+  int step(int signal = 0);
   // Whether the thread has stopped at a system call that is neither made nor answered.
   bool is_before_call() const;
   // Whether its call has returned only to be made again, unless a signal handler runs first.

@@ -62,7 +62,9 @@ void Tracee::resume_within_call(int request) {
   if (!WIFSTOPPED(resume(request, 0))) throw killed_from_outside(SIGKILL);
 }
 
-int Tracee::run(int signal) { return resume(PTRACE_CONT, signal); }
+int Tracee::run(int signal) {
+  return resume(stops_at_all_calls ? PTRACE_SYSCALL : PTRACE_CONT, signal);
+}
 
 int Tracee::step(int signal) { return resume(PTRACE_SINGLESTEP, signal); }
 
@@ -81,6 +83,8 @@ user_regs_struct& Tracee::change_registers() {
   has_changed_registers_ = true;
   return registers_;
 }
+
+void Tracee::load_registers() { ::ptrace(PTRACE_GETREGS, tid_, 0, &registers_); }
 
 Call Tracee::call() const {
   const user_regs_struct& r = registers_;

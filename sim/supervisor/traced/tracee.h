@@ -62,6 +62,8 @@ class Tracee {
   bool will_repeat_call() const;
   const user_regs_struct& registers() const { return registers_; }
   user_regs_struct& change_registers();
+  // For a new thread, which has stopped without having run.
+  void load_registers();
 
   // These functions need a thread that has stopped at a system call.
   Call call() const;
@@ -113,6 +115,8 @@ class Tracee {
 
   // An exec turns the trap off, and the next stop at a call turns it on.
   bool traps_cpuid = false;
+  // run() then also stops with SIGTRAP before each system call, ahead of the filter.
+  bool stops_at_all_calls = false;
 
  private:
   void set_call(const Call& call);

@@ -23,6 +23,7 @@ constexpr NemesisEntry kMomentNemeses[] = {
     {FaultKind::kLateMessage, start_moments, met_a_moment},
     {FaultKind::kLateDuplicate, start_moments, met_a_moment},
     {FaultKind::kLostAnswer, start_moments, met_a_moment},
+    {FaultKind::kPreempt, start_moments, met_a_moment},
 };
 
 }  // namespace

@@ -116,7 +116,7 @@ bool SimCluster::all_clients_done() const {
 
 bool SimCluster::can(FaultKind kind) const {
   return family_of(kind) != FaultFamily::kMembership && kind != FaultKind::kLeaderHunt &&
-         kind != FaultKind::kSiblingDisk;
+         kind != FaultKind::kSiblingDisk && kind != FaultKind::kPreempt;
 }
 
 void SimCluster::at(TrueTime when, UniqueFunction<void()> call) {

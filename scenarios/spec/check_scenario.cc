@@ -171,8 +171,8 @@ class FaultCheck {
     return R"(/trigger: is not allowed together with "stays", "at_leader" or "insists")";
   }
   Problem only() const {
-    if (fault_.only.empty() || shape_.family == FaultFamily::kMoment) return {};
-    if (fault_.kind == FaultKind::kOwn) return {};
+    if (fault_.only.empty() || fault_.kind == FaultKind::kOwn) return {};
+    if (shape_.family == FaultFamily::kMoment && fault_.kind != FaultKind::kPreempt) return {};
     return "/only: " + kind() + " does not support it";
   }
   Problem failover() const {

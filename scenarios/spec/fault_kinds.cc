@@ -221,6 +221,9 @@ constexpr FaultShape kShapes[] = {
      "Rare calls fail, also of open, rename and remove; a node that halts is soon started again.",
      kOnlyIfNamed | kTakesDown, kApplied,
      levels({5'000, 10'000}, {10'000, 30'000}, {30'000, 60'000})},
+    {kPreempt, "preempt", kMom, Targets::kAny, kSpan, 1, kMillion, "single steps a second",
+     "Threads of an unchanged program are stopped between two instructions, and the others run.",
+     kOnlyIfNamed},
 };
 
 constexpr bool in_order() {
@@ -230,7 +233,7 @@ constexpr bool in_order() {
   return true;
 }
 static_assert(in_order(), "shape_of() indexes by kind");
-static_assert(std::size(kShapes) == static_cast<std::size_t>(kDiskCallError) + 1);
+static_assert(std::size(kShapes) == static_cast<std::size_t>(kPreempt) + 1);
 
 }  // namespace
 

@@ -96,6 +96,7 @@ enum class FaultKind {
   kOwn,
   kLostAnswer,
   kDiskCallError,
+  kPreempt,
 };
 
 enum class FaultFamily {

@@ -99,6 +99,10 @@ class AllChoices final : public CrashChoices {
 
 }  // namespace
 
+bool CrashChoices::name_survives(const NameChange& change) {
+  return survives(combine(hash_name(change.removed), hash_name(change.added)));
+}
+
 Losses lose_unsynced(DiskState& disk, CrashChoices& choices) {
   Journal* const journal = disk.journal();
   std::optional<std::uint64_t> last;  // surviving change, if changes survive in their order
@@ -133,9 +137,7 @@ Losses lose_unsynced(DiskState& disk, CrashChoices& choices) {
     add_lost_bytes(before, losses.bytes);
   }
   disk.lose_names([&](const NameChange& change) {
-    const bool survives =
-        last ? change.number <= *last
-             : choices.survives(combine(hash_name(change.removed), hash_name(change.added)));
+    const bool survives = last ? change.number <= *last : choices.name_survives(change);
     if (!survives) losses.names.push_back(change);
     return survives;
   });

@@ -22,6 +22,7 @@ class CrashChoices {
   // Under those of POSIX: whether the change with this hash survives; one of
   // Inode::unsynced_sizes(), or any size between them.
   virtual bool survives(std::uint64_t change) = 0;
+  virtual bool name_survives(const NameChange& change);
   virtual std::uint64_t choose_any_size(const Inode& file) = 0;
 
   // For each dirty sector of a file that is left with `size` bytes. Under the rules of Linux, kTorn

@@ -258,19 +258,22 @@ Status SimDisk::sync(Yield& yield, Inode& file, std::uint64_t path) {
 }
 
 Status SimDisk::sync(Yield& yield, Inode& file, std::uint64_t path, const Inode::SyncPoint& point,
-                     const Store& store) {
+                     const Store& store, const std::function<Spared()>& before_effect) {
   const Subject subject{Call::kSync, file.key(), 0};
   const Key key = key_of(subject);
   const auto finish = [&, lying = machine_.disk_faults.lying_sync](std::uint64_t) {
     if (!lying) store([&] { file.finish_sync(point); });
   };
   if (!begin(yield, subject, key, 1, finish)) return Errc::kCrashed;
+  Spared spared = before_effect ? before_effect() : nullptr;
   if (engine_.random.chance(key.of("disk.sync_error"), machine_.disk_faults.sync_error_ppm) ||
       fails_here(key, "sync", path)) {
-    const auto survives = [&](std::uint64_t sector) {
+    spared = [&](std::uint64_t sector) {
       return engine_.random.below(key.of("disk.sync_survives").with(sector), 2) != 0;
     };
-    store([&] { file.fail_sync(point, survives); });
+  }
+  if (spared) {
+    store([&] { file.fail_sync(point, spared); });
     tell(disk_records::kSyncFailed, path);
     return Errc::kIo;
   }

@@ -89,8 +89,11 @@ class SimDisk final : public Disk {
   Status sync(Yield& yield, Inode& file, std::uint64_t path);
   // Calls `store` with the function that writes the point's bytes, unless the disk lies.
   using Store = std::function<void(const std::function<void()>& write)>;
+  // Whether a sync that fails has written this sector.
+  using Spared = std::function<bool(std::uint64_t sector)>;
+  // `before_effect` makes the sync fail by returning a function.
   Status sync(Yield& yield, Inode& file, std::uint64_t path, const Inode::SyncPoint& point,
-              const Store& store);
+              const Store& store, const std::function<Spared()>& before_effect = {});
   Status resize(Yield& yield, Inode& file, std::uint64_t path, std::uint64_t size, bool shrink);
 
   // disk_damage.cc: damage that was planned, for the first call that it can strike.

@@ -250,6 +250,7 @@ class DiskState {
   // Whether a FileSystem has used this disk. A loss of power then follows its rules.
   bool has_journal() const { return journal_ != nullptr; }
   Journal* journal() { return journal_.get(); }
+  const Journal* journal() const { return journal_.get(); }
   const std::vector<NameChange>& pending_names() const { return pending_; }
 
  private:

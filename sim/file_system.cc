@@ -19,6 +19,18 @@ constexpr trace::Kind kWriteBack{"disk.write_back", "the kernel writes {a} files
 constexpr trace::Kind kExchange{"disk.exchange", "exchanges {a:name} and {b:name}"};
 constexpr trace::Kind kPunch{"disk.punch", "clears {c} bytes of {a:name} at {b}"};
 
+using Kind = FileCall::Kind;
+
+// The sectors that the sync still writes.
+std::function<bool(std::uint64_t)> spared_by(CallFailure::Kind kind,
+                                             const Inode::SyncPoint& point) {
+  using enum CallFailure::Kind;
+  if (kind == kSyncLosesAll || kind == kSyncLosesNothing)
+    return [kind](std::uint64_t) { return kind == kSyncLosesNothing; };
+  const auto& lost = kind == kSyncLosesFirstPage ? point.pages.front() : point.pages.back();
+  return [page = lost.page](std::uint64_t sector) { return sector / kSectorsPerPage != page; };
+}
+
 }  // namespace
 
 FileSystem::FileSystem(World& world)
@@ -50,6 +62,10 @@ void FileSystem::crash_if_armed() {
   machine.runtime->stop();
 }
 
+void FileSystem::announce(const FileCall& call) const {
+  if (observer_) observer_(call);
+}
+
 void FileSystem::change(NameChange change) {
   state_.change(std::move(change));
   crash_if_armed();
@@ -59,6 +75,7 @@ Name FileSystem::create(const std::string& path, bool is_directory, Attributes a
   Name name{is_directory ? nullptr : state_.make_inode(path),
             std::make_shared<Attributes>(std::move(attributes))};
   if (path.empty()) return name;
+  announce({is_directory ? Kind::kMakeFolder : Kind::kCreate, path});
   if (!is_directory) journal_.note_creation(state_, name);
   disk_.tell(is_directory ? disk_records::kMakeDirectory : disk_records::kCreate,
              name_in_trace(path));
@@ -83,13 +100,16 @@ Name FileSystem::adopt(const std::string& path, const std::string* bytes, Attrib
 }
 
 void FileSystem::link(const std::string& path, const Name& file) {
-  const std::uint64_t first = name_in_trace(state_.path_of(*file.file));
+  const std::string old_path = state_.path_of(*file.file);
+  announce({Kind::kLink, old_path, path});
+  const std::uint64_t first = name_in_trace(old_path);
   disk_.tell(disk_records::kHardLink, first, name_in_trace(path));
   change({0, "", path, file});
 }
 
 void FileSystem::remove(const std::string& path) {
   if (!state_.names().contains(path)) return;
+  announce({Kind::kRemove, path});
   disk_.tell(disk_records::kRemove, name_in_trace(path));
   change({0, path, "", {}});
 }
@@ -99,6 +119,7 @@ void FileSystem::rename(const std::string& from, const std::string& to, bool is_
   if (!names.contains(from))
     return is_exchange && names.contains(to) ? rename(to, from) : remove(to);
   is_exchange = is_exchange && names.contains(to);
+  announce({Kind::kRename, from, to});
   const std::uint64_t first = name_in_trace(from);
   disk_.tell(is_exchange ? kExchange : disk_records::kRename, first, name_in_trace(to));
   change({0, from, to, names.at(from), is_exchange ? std::optional(names.at(to)) : std::nullopt});
@@ -106,6 +127,12 @@ void FileSystem::rename(const std::string& from, const std::string& to, bool is_
 
 void FileSystem::write(const Name& file, std::string_view path, std::uint64_t offset,
                        BytesView bytes, bool is_mapped) {
+  if (observer_) {
+    const auto last = file.file->pages().find((offset + bytes.size() - 1) / kPageBytes);
+    const bool allocates = last == file.file->pages().end() || last->second.cached == nullptr;
+    announce({Kind::kWrite, std::string(path), "", file.file->id(), offset, bytes.size(),
+              is_mapped ? -1 : writes_++, allocates});
+  }
   journal_.note_write(state_, file, offset, offset + bytes.size(), is_mapped);
   if (!disk_.damage_write(*file.file, offset, bytes)) file.file->write(offset, bytes);
   disk_.tell(disk_records::kWrite, name_in_trace(path), offset, bytes.size(), hash_bytes(bytes));
@@ -115,6 +142,7 @@ void FileSystem::write(const Name& file, std::string_view path, std::uint64_t of
 void FileSystem::resize(const Name& file, std::string_view path, std::uint64_t size) {
   const std::uint64_t old_size = file.file->size();
   if (size == old_size) return;
+  announce({Kind::kResize, std::string(path), "", file.file->id(), 0, size});
   // ext4 grows a file of fallocate in steps, and XFS first writes what was appended.
   if (size > old_size) journal_.note_size(state_, file, size);
   if (journal_.is_ordered()) journal_.cut(state_, file, std::string(path), size, size);
@@ -131,6 +159,7 @@ void FileSystem::punch(const Name& file, std::string_view path, std::uint64_t fr
                        std::uint64_t to) {
   to = std::min(to, file.file->size());
   if (from >= to) return;
+  announce({Kind::kWrite, std::string(path), "", file.file->id(), from, to - from});
   journal_.note_size(state_, file, to);
   file.file->clear(from, to);
   disk_.tell(kPunch, name_in_trace(path), from, to - from);
@@ -141,6 +170,7 @@ void FileSystem::punch(const Name& file, std::string_view path, std::uint64_t fr
 void FileSystem::replace_end(const Name& file, std::string_view path, std::uint64_t offset,
                              std::uint64_t size, const Pieces& pieces) {
   Inode& inode = *file.file;
+  announce({Kind::kResize, std::string(path), "", inode.id(), 0, size});
   journal_.note_size(state_, file, inode.size());
   if (journal_.is_ordered()) journal_.cut(state_, file, std::string(path), offset, size);
   inode.resize(offset);
@@ -157,6 +187,7 @@ void FileSystem::replace_end(const Name& file, std::string_view path, std::uint6
 
 void FileSystem::change_attributes(const Name& file, std::string_view path, Attributes attributes) {
   if (file.attributes == nullptr) return;  // the root, or a name that the port Disk has made
+  announce({Kind::kAttributes, std::string(path)});
   journal_.note_attributes(state_, file, std::string(path));
   *file.attributes = std::move(attributes);
 }
@@ -171,6 +202,8 @@ void FileSystem::record_failure(Failure failure, std::string_view path, std::uin
   const trace::Kind& kind = failure == Failure::kFull   ? disk_records::kFull
                             : failure == Failure::kRead ? disk_records::kReadFailed
                                                         : disk_records::kWriteFailed;
+  if (failure != Failure::kRead)
+    announce({Kind::kWrite, std::string(path), "", 0, offset, count, -1, false, true});
   disk_.tell(kind, name_in_trace(path), offset, 0, count);
 }
 
@@ -208,9 +241,19 @@ Status FileSystem::sync(Yield& yield, const Name& file, const std::string& path,
     if (journal_.is_ordered()) journal_.commit(state_, journal_.last_cut_of(*inode));
     journal_.note_sync(*inode, point);
   };
+  FileCall call{inode != nullptr ? Kind::kSync : Kind::kSyncFolder, path};
+  if (inode != nullptr) call.file = inode->id();
+  call.size = point.pages.size() * kPageBytes;
+  const auto before_effect = [&]() -> SimDisk::Spared {
+    if (!point.pages.empty()) call.number = syncs_++;
+    call.has_failed = failure_ && failure_->number == call.number;
+    announce(call);
+    return call.has_failed ? spared_by(failure_->kind, point) : nullptr;
+  };
   if (inode != nullptr && (!point.pages.empty() || point.size != inode->durable_size()))
-    return disk_.sync(yield, *inode, name_in_trace(path), point, store);
+    return disk_.sync(yield, *inode, name_in_trace(path), point, store, before_effect);
   if (!wait(yield, path, /*is_sync=*/journal_.has_pending(state_, last))) return Errc::kIo;
+  announce(call);
   if (!disk_.machine_.disk_faults.lying_sync) store([&] { inode->finish_sync(point); });
   disk_.tell(inode != nullptr ? disk_records::kSync : disk_records::kSyncDirectory,
              name_in_trace(path), point.size);
@@ -219,6 +262,7 @@ Status FileSystem::sync(Yield& yield, const Name& file, const std::string& path,
 
 void FileSystem::sync_all(Yield& yield) {
   if (!wait(yield, "", /*is_sync=*/true)) return;
+  announce({Kind::kSyncAll, ""});
   disk_.tell(kSyncAll, 0);
   if (!disk_.machine_.disk_faults.lying_sync) journal_.write_back(state_, /*is_everything=*/true);
 }

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -8,6 +10,7 @@
 
 #include "nodes/world/world.h"
 #include "sim/disk_state.h"
+#include "sim/file_call.h"
 
 namespace plumbline::sim {
 
@@ -34,6 +37,11 @@ class FileSystem {
 
   // REQUIRES: `world` is that of a simulated node.
   explicit FileSystem(World& world);
+
+  // `observer` is called just before each change or sync takes effect, or fails.
+  void observe(std::function<void(const FileCall&)> observer) { observer_ = std::move(observer); }
+  // REQUIRES: it is the failure of a sync.
+  void plan_failure(CallFailure failure) { failure_ = failure; }
 
   const DiskState& state() const { return state_; }
   std::uint64_t capacity() const;
@@ -75,6 +83,7 @@ class FileSystem {
   void write_back();
 
  private:
+  void announce(const FileCall& call) const;
   void change(NameChange change);
   void commit(const Name& file, const std::string& path, bool is_data_only, std::uint64_t last);
   void crash_if_armed();
@@ -83,6 +92,10 @@ class FileSystem {
   SimDisk& disk_;
   DiskState& state_;
   Journal& journal_;
+  std::function<void(const FileCall&)> observer_;
+  std::optional<CallFailure> failure_;
+  std::int64_t writes_ = 0;  // see FileCall::number
+  std::int64_t syncs_ = 0;
 };
 
 }  // namespace plumbline::sim

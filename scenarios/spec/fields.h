@@ -334,6 +334,23 @@ void fields(V& v, Pacing& s) {
 }
 
 template <class V>
+void fields(V& v, CrashPoint& s) {
+  v("calls", s.calls, {.doc = "Changes and syncs of files before the power goes."});
+  v("disk", s.disk, {.doc = "Which of the disks that this can leave; 0 loses nothing."});
+}
+
+template <class V>
+void fields(V& v, CrashSpec& s) {
+  v("fails_calls", s.fails_calls, {.doc = "Each write or sync fails in turn."});
+  v("points", s.points, {.doc = "A seed's loss of power, and perhaps one in the recovery."});
+  v("failing_call", s.failing_call, {.doc = "Calls before the one that fails in a seed."});
+  v("failure", s.failure,
+    {.doc = "How it fails. A write: 0, EIO; 1, ENOSPC. A sync loses: 2, all; 3, its first page; 4, "
+            "its last page; 5, nothing.",
+     .high = 5});
+}
+
+template <class V>
 void fields(V& v, ServerSpec& s) {
   v("launch", s.is_launched, {.doc = "The command is a line of --launch, not a script."});
   v("variables", s.variables, {.doc = "NAME=VALUE, unless the environment has that name."});
@@ -343,6 +360,9 @@ void fields(V& v, ServerSpec& s) {
   v("occasional_faults", s.occasional_faults,
     {.doc = "Kinds with which some seeds of a paced swarm end: errors of the disk, disk-slow, "
             "and clock-step."});
+  v("setup", s.setup, {.doc = "Of a plain command: a line for the shell that runs before it."});
+  v("check", s.check, {.doc = "Of a plain command: the line that judges the files after a crash."});
+  v("crash", s.crash, {.doc = "The seeds number the cases of `plumbline crash`."});
 }
 
 template <class V>

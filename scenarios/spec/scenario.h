@@ -326,6 +326,26 @@ enum class Mode {
               // replicas catch up
 };
 
+// One loss of power of `plumbline crash`.
+struct CrashPoint {
+  std::int64_t calls = 0;  // that have changed or synced a file since the start, or the last loss
+  std::int64_t disk = 0;   // an index into sim::list_crash_cases()
+
+  friend bool operator==(const CrashPoint&, const CrashPoint&) = default;
+};
+
+// Seed n of such a scenario is the n-th case of scenarios/crash_points/plan.h. Drawing sets either
+// `points`, or the failing call.
+struct CrashSpec {
+  bool fails_calls = false;             // in place of losses of power
+  std::vector<CrashPoint> points = {};  // the second one is in the recovery from the first
+  std::optional<std::int64_t> failing_call = {};  // counted like CrashPoint::calls
+  std::optional<std::int64_t> failure = {};       // sim::CallFailure::Kind
+
+  bool is_drawn() const { return !points.empty() || failing_call; }
+  friend bool operator==(const CrashSpec&, const CrashSpec&) = default;
+};
+
 // Makes a program an unchanged server on simulated hosts (scenarios/servers). Its command is then
 // one word: the path of its script, or a line for `--launch`.
 struct ServerSpec {
@@ -337,6 +357,10 @@ struct ServerSpec {
   bool knows_leader = false;  // the system sets it; no file has it
   // Some seeds of a paced swarm end with these kinds (explore/occasional_faults.h).
   std::vector<FaultKind> occasional_faults = {};
+  // Of the system "command", whose program is one line for the shell: the lines around it.
+  std::string setup = {};
+  std::string check = {};
+  std::optional<CrashSpec> crash = {};
 
   friend bool operator==(const ServerSpec&, const ServerSpec&) = default;
 };
@@ -416,6 +440,7 @@ struct Scenario {
   std::optional<ProgramSpec> program = {};
 
   bool has_server() const { return program && program->server; }
+  bool has_crash_points() const { return has_server() && program->server->crash; }
 
   // "n1" for node 1. The nodes of Maelstrom know it as "n0".
   std::string node_name(std::uint32_t node) const {

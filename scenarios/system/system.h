@@ -177,6 +177,13 @@ struct Restorable {
   std::function<bool(const Scenario&, const std::string& workload)> goes_on;
 };
 
+// One seed of a scenario with crash points.
+struct CrashSeed {
+  std::optional<CrashSpec> drawn;   // none: the scenario has fewer seeds
+  std::uint64_t points = 0;         // that are known so far
+  std::uint64_t points_before = 0;  // whose cases all have lower seeds
+};
+
 // A service that the testbed can test. A name, `make_node` and a workload are enough.
 struct System {
   std::string name;  // lower-case letters, digits and dashes
@@ -263,6 +270,8 @@ struct System {
   // The workloads for whose clients any one server is enough. With Swarm::variety_ppm, they know or
   // reach only a few in some seeds.
   std::vector<std::string> served_by_any_node = {};
+  // REQUIRES: prepare_program has completed the scenario, which has crash points.
+  std::function<CrashSeed(const Scenario&, std::uint64_t seed)> draw_crash = {};
 
   const Workload* find_workload(std::string_view workload) const;
 };

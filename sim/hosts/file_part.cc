@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -31,9 +32,18 @@ class FilePart final : public Part {
  public:
   explicit FilePart(Link& link) : link_(link), disk_(link.world) {
     if (!link.is_server()) return;
-    send(file_note::Mount{
-        combine(link.simulation.random().seed(), link.world.self.value),
-        link.options.has_unread_damage && link.options.has_unread_damage(link.world.self)});
+    const Options& options = link.options;
+    const NodeId self = link.world.self;
+    if (options.before_file_call) disk_.observe(std::bind_front(options.before_file_call, self));
+    file_note::Mount mount{combine(link.simulation.random().seed(), self.value),
+                           options.has_unread_damage && options.has_unread_damage(self)};
+    if (const auto failure =
+            options.planned_failure ? options.planned_failure(self) : std::nullopt) {
+      if (failure->is_of_write()) mount.failing_write = failure->number;
+      if (!failure->is_of_write()) disk_.plan_failure(*failure);
+      mount.fails_for_space = failure->kind == sim::CallFailure::Kind::kNoSpace;
+    }
+    send(mount);
     for (const char* folder : {"data", "tmp"}) adopt_directories(folder);
     std::map<std::uint64_t, std::uint64_t> ids;  // by Inode::id()
     for (const auto& [path, name] : disk_.state().names()) {

@@ -11,6 +11,7 @@
 
 #include "nodes/world/world.h"
 #include "real/inputs/folder_view.h"
+#include "sim/file_call.h"
 #include "sim/world.h"
 
 // Simulated nodes on which unchanged programs of Linux run.
@@ -64,6 +65,11 @@ struct Options {
   std::function<void(NodeId host, bool is_wall_clock)> on_clock_read = {};
   // Asked at each boot. If so, the trace has a record for each read of that server's files.
   std::function<bool(NodeId server)> has_unread_damage = {};
+  // Called just before a change or a sync of a server's disk takes effect, or fails. The disk and
+  // all that the programs have printed or sent are then as a crash at this moment would find them.
+  std::function<void(NodeId server, const sim::FileCall&)> before_file_call = {};
+  // Asked at each boot of a server.
+  std::function<std::optional<sim::CallFailure>(NodeId server)> planned_failure = {};
 };
 
 // The supervisor of one run. A Host keeps it alive.

@@ -166,6 +166,9 @@ using ToSimulator =
 struct Mount {
   std::uint64_t order_of_names;  // a seed that is the same for each start
   bool reports_reads;
+  // See sim::CallFailure.
+  std::int64_t failing_write = -1;
+  bool fails_for_space = false;
 };
 struct Restore {
   std::uint64_t id;  // 0 for a directory

@@ -53,10 +53,11 @@ PlannedWrite plan_write(Mirror& mirror, ThreadId process, const RealFile& file,
                                        : position_of(file);
   const off_t end =
       std::min(offset + access.size, require_size(mirror.program, process, offset + 1));
+  const bool may_succeed = mirror.begin_write(file);
   const off_t size = mirror.count_fitting(file, offset, end);
   mirror.require_space(file, size > 0);
   if (!mirror.is_on_disk(file)) return {offset, size, false, false};
-  if (mirror.draws_error(/*is_write=*/true)) {
+  if (!may_succeed || mirror.draws_error(/*is_write=*/true)) {
     mirror.send(file_note::WriteFailed{mirror.id_of(file), offset, size});
     throw CallError{EIO};
   }

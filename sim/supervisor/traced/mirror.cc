@@ -53,6 +53,8 @@ void Mirror::take(const Note& note) {
 void Mirror::on(const file_note::Mount& mount) {
   order_of_names_ = mount.order_of_names;
   reports_reads_ = mount.reports_reads;
+  writes_until_failure_ = mount.failing_write;
+  fails_for_space_ = mount.fails_for_space;
 }
 
 void Mirror::on(const file_note::Condition& condition) {
@@ -229,8 +231,15 @@ std::int64_t Mirror::count_fitting(const RealFile& file, std::int64_t from, std:
 
 void Mirror::require_space(const RealFile& file, bool fits) {
   if (fits || !is_on_disk(file)) return;
+  if (fails_for_space_) space.is_full = false;
   send(file_note::NoSpace{target_of(file)});
   throw CallError{ENOSPC};
+}
+
+bool Mirror::begin_write(const RealFile& file) {
+  if (id_of(file) == 0 || writes_until_failure_-- != 0) return true;
+  space.is_full = space.is_full || fails_for_space_;
+  return fails_for_space_;
 }
 
 bool Mirror::draws_error(bool is_write) {

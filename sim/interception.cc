@@ -18,6 +18,8 @@ constexpr trace::Kind kHeldBack{"moment.held", "fault {a} holds back {b:name} to
 constexpr trace::Kind kCopyKept{"moment.copied", "fault {a} keeps a copy of {b:name} to n{c}"};
 constexpr trace::Kind kAnswerHeld{"moment.answer_held",
                                   "fault {a} holds back the answer of n{c} to {b:name}"};
+constexpr trace::Kind kPreempted{"moment.preempted",
+                                 "thread {a} is preempted for {b:ms} at {c:name}+0x{d:x}"};
 
 }  // namespace
 
@@ -90,6 +92,22 @@ bool Interception::takes_unusual_path(const Machine& machine, std::string_view m
   if (!applies_to(machine) || !interceptor_->takes_unusual_path(machine.id, mark)) return false;
   engine_.tell(machine.id, machine.incarnation, kUnusual, engine_.trace.name(mark));
   return true;
+}
+
+std::optional<PreemptionOrder> Interception::take_preemption_order(const Machine& machine) {
+  return applies_to(machine) ? interceptor_->order_preemption(machine.id) : std::nullopt;
+}
+
+void Interception::note_preemption(const Machine& machine, const Preemption& preemption) {
+  if (!applies_to(machine)) return;
+  const std::string module = preemption.module.empty() ? "generated code" : preemption.module;
+  engine_.tell(machine.id, machine.incarnation, kPreempted, preemption.thread, preemption.hold_ns,
+               engine_.trace.name(module), preemption.offset);
+  // The name depends on the debug symbols of the machine, so the hash must not cover it.
+  if (TraceDetails* const details = engine_.trace.details();
+      details && !preemption.function.empty())
+    details->remarks[engine_.trace.total() - 1] = ", in " + preemption.function;
+  interceptor_->preempted(machine.id, preemption);
 }
 
 void Interception::name_call(std::string_view host, std::string_view kind) {

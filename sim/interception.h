@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -32,6 +33,8 @@ class Interception {
   void stall_at_port(Yield& yield, const Machine& machine, std::string_view place);
   bool loses_answer(Yield& yield, const Machine& machine, std::string_view mark);
   bool takes_unusual_path(const Machine& machine, std::string_view mark);
+  std::optional<PreemptionOrder> take_preemption_order(const Machine& machine);
+  void note_preemption(const Machine& machine, const Preemption& preemption);
 
   // Names last until they are used, or to the end of the event. An empty `host` stands for any.
   void name_message(std::string_view kind) { message_name_ = kind; }

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "nodes/base/ids.h"
 #include "nodes/base/unique_function.h"
+#include "sim/preemption/preemption.h"
 
 namespace plumbline::sim {
 
@@ -46,6 +48,10 @@ class Interceptor {
   virtual bool takes_unusual_path(NodeId node, std::string_view mark) = 0;
   // The hold is that of the task which has lost the answer.
   virtual Hold* drop_answer(NodeId /*node*/, std::string_view /*call*/) { return nullptr; }
+
+  // Returns an order only if it differs from the last one since the node's start.
+  virtual std::optional<PreemptionOrder> order_preemption(NodeId /*node*/) { return std::nullopt; }
+  virtual void preempted(NodeId /*node*/, const Preemption& /*preemption*/) {}
 };
 
 }  // namespace plumbline::sim

@@ -1,7 +1,10 @@
 #pragma once
 
+#include <optional>
+
 #include "nodes/base/unique_function.h"
 #include "nodes/world/world.h"
+#include "sim/preemption/preemption.h"
 
 namespace plumbline::sim {
 
@@ -22,6 +25,10 @@ class OperatingSystem : public Tasks {
   virtual Boot boot() const = 0;
   // The handler runs in an event of the node when a pause has ended.
   virtual void set_resume_handler(UniqueFunction<void()> handler) = 0;
+  // For the fault `preempt`. The node passes each new order to its supervisor with the next step.
+  virtual std::optional<PreemptionOrder> take_preemption_order() = 0;
+  // Adds it to the trace, and to the effects of the fault.
+  virtual void note_preemption(const Preemption& preemption) = 0;
 };
 
 }  // namespace plumbline::sim

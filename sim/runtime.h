@@ -123,6 +123,12 @@ class Runtime final : private Clock,
   void set_resume_handler(UniqueFunction<void()> handler) override {
     resume_handler_ = std::move(handler);
   }
+  std::optional<PreemptionOrder> take_preemption_order() override {
+    return interception().take_preemption_order(machine_);
+  }
+  void note_preemption(const Preemption& preemption) override {
+    interception().note_preemption(machine_, preemption);
+  }
 
   void send(NodeId to, MessageLabel label, Bytes payload) override;
   void set_receiver(Receiver receiver) override;

@@ -98,7 +98,12 @@ Status add_faults(const BinArguments& arguments, scenarios::Scenario& scenario) 
                            std::to_string(needed));
     kinds.insert(*kind);
   }
-  if (kinds.empty() && (!arguments.faults.empty() || arguments.nodes == 1)) return {};
+  if (kinds.empty() && !arguments.faults.empty()) return {};
+  if (kinds.empty() && arguments.nodes == 1) {
+    // Of the default kinds, a single node can have only `preempt`.
+    if (!arguments.program.as_maelstrom && !arguments.program.lockstep) scenario.swarm.emplace();
+    return {};
+  }
   if (arguments.program.as_maelstrom)
     scenario.program->fault_interval_ms = std::llround(1'000 * arguments.fault_interval);
   const std::int64_t mean = std::clamp<std::int64_t>(

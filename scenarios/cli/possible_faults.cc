@@ -91,6 +91,10 @@ Status check_simulated_faults(const scenarios::Systems& systems, const Scenario&
     const std::set<FaultKind> possible = scenarios::possible_kinds(request);
     std::set<FaultKind> kinds = named_kinds(scenario);
     for (const FaultKind kind : possible) kinds.erase(kind);
+    if (kinds.contains(FaultKind::kPreempt)) {
+      return refuse_faults(scenario, "without a supervisor", {FaultKind::kPreempt},
+                           "it needs sim --server, or sim --bin without --lockstep");
+    }
     if (scenario.has_server() && !kinds.empty())
       return refuse_faults(scenario, "with this server", kinds,
                            "remove them, or see in any-server.md which functions they need");

@@ -105,7 +105,7 @@ Result<std::vector<Scenario>> suite_of_options(ServerArguments given) {
   using enum scenarios::FaultKind;
   if (!given.run.names_faults)
     scenario.program->server->occasional_faults = {kDiskSyncError, kDiskWriteError, kDiskFull,
-                                                   kDiskSlow, kClockStep};
+                                                   kDiskSlow,      kClockStep,      kPreempt};
   if (!plan->kinds.empty()) scenario.swarm.emplace();
   for (const scenarios::Fault& one : plan->kinds) {
     if (one.only.empty()) scenario.swarm->kinds.push_back(one.kind);
@@ -185,7 +185,7 @@ Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
         {"--clients", "5, and a reader for each node"},
         {"--faults",
          "partition,kill,pause,power-loss,power-loss-all, and in some seeds "
-         "disk-sync-error,disk-write-error,disk-full,disk-slow,clock-step"},
+         "disk-sync-error,disk-write-error,disk-full,disk-slow,clock-step,preempt"},
         {"--fault-interval", "up to 3.5"}}) {
     CLI::Option* const option = sim.get_option(name);
     const std::string of_nodes = option->get_default_str();

@@ -20,6 +20,7 @@ Scenario draw_paced(Scenario scenario, KeyedRandom& random) {
   scenario = draw(scenario, random);
   std::vector<Fault> kinds;
   for (const FaultKind kind : named) {
+    if (kind == FaultKind::kPreempt) continue;  // it lasts while the others come and go
     if (scenario.cluster.nodes.low >= shape_of(kind).nodes_min()) kinds.push_back({.kind = kind});
   }
   for (const std::string& name : server.own_faults)

@@ -12,7 +12,7 @@ std::vector<RunFile> with_named_meetings(const RunFile& run, const RunOutcome& o
     const Fault& fault = run.scenario.faults[i];
     const auto met = outcome.meetings.find(fault.id);
     const bool is_named = !(fault.trigger ? fault.trigger->probe : fault.only).empty();
-    if (met == outcome.meetings.end() || is_named) continue;
+    if (met == outcome.meetings.end() || is_named || fault.kind == FaultKind::kPreempt) continue;
     for (const std::string& name : met->second.names) {
       Fault& named = variants.emplace_back(run).scenario.faults[i];
       if (!named.trigger) {

@@ -20,18 +20,10 @@ constexpr std::int64_t kSlowPercent = 20'000;
 
 Key occasional_key(const char* what) { return Key("swarm.occasional", what); }
 
-// A server gets few seeds, so independent draws would often leave a kind out. Instead each round of
-// five seeds, from seed 1 on, has it in exactly two.
-bool is_on(FaultKind kind, std::uint64_t seed) {
-  constexpr std::uint64_t kRound = 5;
-  KeyedRandom of_round((seed - 1) / kRound);
-  return (seed + of_round.below(occasional_key(name_of(kind)), kRound)) % kRound < 2;
-}
-
 std::vector<FaultKind> draw_kinds(const std::vector<FaultKind>& allowed, KeyedRandom& random) {
   std::vector<FaultKind> on;
   for (const FaultKind kind : allowed) {
-    if (!is_on(kind, random.seed())) continue;
+    if (kind == kPreempt || !is_occasionally_on(kind, random.seed())) continue;
     const std::uint64_t place = random.below(occasional_key(name_of(kind)), on.size() + 1);
     on.insert(on.begin() + static_cast<std::ptrdiff_t>(place), kind);
   }
@@ -70,6 +62,12 @@ std::int64_t draw_amount(FaultKind kind, KeyedRandom& random, const Key& key) {
 }
 
 }  // namespace
+
+bool is_occasionally_on(FaultKind kind, std::uint64_t seed) {
+  constexpr std::uint64_t kRound = 5;
+  KeyedRandom of_round((seed - 1) / kRound);
+  return (seed + of_round.below(occasional_key(name_of(kind)), kRound)) % kRound < 2;
+}
 
 void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
   const ServerSpec& server = *drawn.program->server;

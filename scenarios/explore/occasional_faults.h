@@ -5,6 +5,10 @@
 
 namespace plumbline::scenarios {
 
+// A server gets few seeds, so independent draws would often leave a kind out. Instead each round of
+// five seeds, from seed 1 on, has it in exactly two.
+bool is_occasionally_on(FaultKind kind, std::uint64_t seed);
+
 // Appends some of the server's occasional faults to the paced ones, all for one node, and lets the
 // scenario grow for them. A run need not have an effect of them.
 //
@@ -14,6 +18,8 @@ namespace plumbline::scenarios {
 //
 // A slow disk ends in a loss of power. It widens the time between a write and its sync, and lets
 // further requests arrive meanwhile.
+//
+// It leaves `preempt` to preempting_seeds.h.
 //
 // REQUIRES: the scenario is drawn, and its server has a pacing.
 void add_occasional_faults(Scenario& drawn, KeyedRandom& random);

@@ -6,6 +6,7 @@
 #include "reports/trace_reader.h"
 #include "scenarios/explore/alternating_faults.h"
 #include "scenarios/explore/episodes.h"
+#include "scenarios/explore/preempting_seeds.h"
 #include "scenarios/explore/rerun.h"
 #include "scenarios/explore/swarm.h"
 #include "scenarios/explore/swarm_variety.h"
@@ -90,10 +91,10 @@ std::string compare_with_linux(RunFile file, const std::string& run_json) {
                                                : Rerun{.error = "could not be saved"};
   if (!usual.ran)
     return "this failure may need --file-system posix: the run without it " + usual.error;
-  const char* const result =
-      usual.verdict == name_of(RunVerdict::kPass)            ? "passed"
-      : usual.verdict == name_of(RunVerdict::kIndeterminate) ? "had no verdict"
-                                                             : nullptr;
+  const char* const result = usual.verdict == name_of(RunVerdict::kPass) ? "passed"
+                             : usual.verdict == name_of(RunVerdict::kIndeterminate)
+                                 ? "had no verdict"
+                                 : nullptr;
   return std::string("this failure ") + (result != nullptr ? "may need" : "does not need") +
          " --file-system posix: the same seed " + (result != nullptr ? result : "also fails") +
          " with what ext4 and XFS can leave";
@@ -131,6 +132,7 @@ RunRequest draw_request(const Systems& systems, const Scenario& scenario, std::u
   Scenario drawn = draw_by_its_rules(scenario, random);
   if (scenario.swarm) add_variety(drawn, system, scenario.swarm->variety_ppm.value_or(0), random);
   if (scenario.swarm && system.keep_contract) system.keep_contract(drawn);
+  if (scenario.swarm && scenario.program) add_preemption(scenario, seed, drawn);
   return {.system = &system,
           .scenario = std::move(drawn),
           .seed = seed,

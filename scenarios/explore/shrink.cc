@@ -174,9 +174,12 @@ std::vector<Shrinker::Piece> Shrinker::operation_pieces() const {
   return pieces;
 }
 
-std::vector<Shrinker::Piece> Shrinker::picked_pieces() const {
+std::vector<Shrinker::Piece> Shrinker::picked_pieces(bool of_preemptions) const {
   std::vector<Piece> pieces;
-  for (const auto& [fault, met] : outcome_.meetings) {
+  for (const auto& [id, met] : outcome_.meetings) {
+    const auto fault = std::ranges::find(run_.scenario.faults, id, &Fault::id);
+    const bool preempts = fault != run_.scenario.faults.end() && fault->kind == FaultKind::kPreempt;
+    if (preempts != of_preemptions) continue;
     // Without its only pick, the fault itself could have gone.
     if (met.picks.size() < 2) continue;
     for (const std::string& key : met.picks) pieces.push_back({key});
@@ -204,11 +207,13 @@ ShrinkEnd Shrinker::shrink(const Tick& tick) {
   const ShorterEventLimit limit(outcome_.event_limit);
   for (bool any = end.failed_at_all; any && !out_of_budget();) {
     any = reduce(fault_pieces(), tick);
+    // Early, because the place of a race matters more to the reader than a short history.
+    any = reduce(picked_pieces(/*of_preemptions=*/true), tick) || any;
     if (run_.scenario.has_server()) any = reduce_server_run(tick) || any;
     any = reduce(operation_keys(run_), tick) || any;
     any = reduce(operation_pieces(), tick) || any;
     // Last, because a shorter run may have lost the failure that needs the fewest operations.
-    any = any || simplify(tick) || reduce(picked_pieces(), tick);
+    any = any || simplify(tick) || reduce(picked_pieces(/*of_preemptions=*/false), tick);
   }
   end.smallest = run_;
   end.smallest.trace_hash = outcome_.trace_hash;

@@ -74,7 +74,7 @@ class Shrinker {
   bool reduce_server_run(const Tick& tick);
   std::vector<Piece> fault_pieces() const;
   std::vector<Piece> operation_pieces() const;
-  std::vector<Piece> picked_pieces() const;
+  std::vector<Piece> picked_pieces(bool of_preemptions) const;
   ShrinkSize size() const;
 
   const Systems& systems_;

@@ -17,6 +17,7 @@ constexpr Duration kTriggerWithin = seconds(1);
 
 // It names no probe, mark or kind of message, so a run in which it meets nothing is not vacuous.
 bool takes_what_comes(const Fault& fault) {
+  if (fault.kind == FaultKind::kPreempt) return false;  // it cannot name one
   return needs_moments(fault) && (fault.trigger ? fault.trigger->probe : fault.only).empty();
 }
 

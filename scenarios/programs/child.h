@@ -29,6 +29,9 @@ struct Step {
 
   const std::vector<std::string>& inputs() const { return stopped ? stopped->inputs : done.inputs; }
   const std::string& calls() const { return stopped ? stopped->calls : done.calls; }
+  const std::vector<sim::Preemption>& preemptions() const {
+    return stopped ? stopped->preemptions : done.preemptions;
+  }
 };
 
 // A process that speaks lockstep: the program itself, or its supervisor. It ends with this object,

@@ -62,6 +62,7 @@ void ProgramCluster::fail(World& witness, const Failure& failure) {
 
 bool ProgramCluster::can(scenarios::FaultKind kind) const {
   if (kind == scenarios::FaultKind::kLeaderHunt) return scenario().program->lockstep;
+  if (kind == scenarios::FaultKind::kPreempt) return !scenario().program->lockstep;
   return SimCluster::can(kind);
 }
 

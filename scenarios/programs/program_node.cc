@@ -52,6 +52,8 @@ void ProgramNode::step(std::string_view message) {
   if (has_stopped_) return;
   Step step = child_.step(step_line(message, step_members(!message.empty())));
   cluster_.note_step(world_.self, step);
+  for (const sim::Preemption& one : step.preemptions())
+    sim::OperatingSystem::of(world_).note_preemption(one);
   if (is_straced())
     cluster_.simulation().trace().details()->take_system_calls(world_.self, step.calls());
   if (!step.log.empty()) log_text(world_, step.log);
@@ -80,6 +82,10 @@ Json ProgramNode::step_members(bool has_message) {
   }
   if (!seeded_future_ && is_timed(*cluster_.scenario().program)) members["timed"] = true;
   if (!seeded_future_ && is_straced()) members["strace"] = true;
+  if (const auto order = sim::OperatingSystem::of(world_).take_preemption_order()) {
+    Json& list = members["preempt"] = {order->seed, order->steps_per_second};
+    for (const std::uint32_t id : order->spared) list.push_back(id);
+  }
   const std::uint64_t future = cluster_.futures_begun();
   if (std::exchange(seeded_future_, future) != future)
     members["seed"] = world_.random.below(Key("program.seed").with(future), std::uint64_t{1} << 53);

@@ -13,6 +13,7 @@
 #include "scenarios/programs/setup.h"
 #include "scenarios/programs/trial_start.h"
 #include "scenarios/programs/workloads.h"
+#include "sim/supervisor/machine_probe.h"
 
 namespace plumbline::programs {
 namespace {
@@ -50,6 +51,8 @@ Status prepare_program(Scenario& scenario, std::string_view origin) {
   using enum scenarios::FaultKind;
   // A node that was written for Maelstrom expects no others.
   if (scenario.swarm) scenario.swarm->default_kinds = {kPartition, kBridgePartition, kDelay};
+  if (scenario.swarm && !scenario.program->lockstep && has_fixed_addresses())
+    scenario.swarm->default_kinds.push_back(kPreempt);
   const Status works =
       settle_program(*scenario.program, origin, std::bind_front(try_node, scenario));
   if (!works) return works;

@@ -63,6 +63,18 @@ std::vector<std::string> inputs_in(const Json& json) {
   return paths;
 }
 
+// Only the supervisor writes this member, but a lockstep node could print anything.
+std::vector<sim::Preemption> preemptions_in(const Json& json) {
+  std::vector<sim::Preemption> all;
+  for (const Json& one : member(json, "preempted")) {
+    if (!one.is_array() || one.size() != 6 || !one[3].is_string() || !one[5].is_string()) continue;
+    const auto number = [&](std::size_t i) { return integer_of(one[i]).value_or(0); };
+    all.push_back({static_cast<std::uint32_t>(number(0)), static_cast<int>(number(1)), number(2),
+                   one[3], static_cast<std::uint64_t>(number(4)), one[5]});
+  }
+  return all;
+}
+
 std::optional<Done> done_of(const Json& json) {
   Done done{.wake_ns = integer_of(member(json, "wake_ns")),
             .role = label_of(text_in(json, "role")),
@@ -70,7 +82,8 @@ std::optional<Done> done_of(const Json& json) {
             .unfinished = text_in(json, "unfinished"),
             .is_of_supervisor = json.contains("supervised"),
             .inputs = inputs_in(json),
-            .calls = text_in(json, "strace")};
+            .calls = text_in(json, "strace"),
+            .preemptions = preemptions_in(json)};
   if (!done.wake_ns && !member(json, "wake_ns").is_null()) return std::nullopt;
   if (!done.term && !member(json, "term").is_null()) return std::nullopt;
   for (const Json& probe : member(json, "probes")) {
@@ -105,7 +118,7 @@ Result<Line> parse_line(std::string_view text) {
     return Line(message_of(std::move(*json)));
   if (json->contains("stopped"))
     return Line(Stopped{text_in(*json, "stopped"), text_in(*json, "text"), inputs_in(*json),
-                        text_in(*json, "strace")});
+                        text_in(*json, "strace"), preemptions_in(*json)});
   if (member(*json, "done") != true)
     return refuse("an incomplete message", "give it the strings src and dest, and the object body");
   if (std::optional<Done> done = done_of(*json)) return Line(std::move(*done));

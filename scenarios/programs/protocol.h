@@ -35,6 +35,7 @@ struct Done {
   bool is_of_supervisor = false;
   std::vector<std::string> inputs = {};  // the paths that the program has used for the first time
   std::string calls = {};                // for `replay --strace`
+  std::vector<sim::Preemption> preemptions = {};
 };
 
 using Line = std::variant<Message, Done, Stopped>;

@@ -18,6 +18,7 @@ void count(Outcomes& outcomes, checker::Outcome outcome) {
 }  // namespace
 
 const char* advice_for_effect(FaultKind kind) {
+  if (kind == FaultKind::kPreempt) return "it needs a node with a second thread or process";
   switch (family_of(kind)) {
     case FaultFamily::kDisk:
       return "it needs a node that has data and uses its disk meanwhile, so add operations, or "

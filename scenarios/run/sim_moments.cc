@@ -11,6 +11,7 @@
 
 #include "nodes/base/hash.h"
 #include "scenarios/run/holds.h"
+#include "scenarios/run/preemptions.h"
 #include "scenarios/run/sim_cluster.h"
 #include "sim/attempts.h"
 
@@ -66,12 +67,12 @@ class SimMoments final : public Moments, private sim::Interceptor {
   }
   std::vector<std::string> met_by(std::uint32_t fault) const override {
     const auto found = met_.find(fault);
-    if (found == met_.end()) return {};
+    if (found == met_.end()) return preemptions_.places_of(fault);
     return {found->second.begin(), found->second.end()};
   }
   std::vector<std::string> picks_of(std::uint32_t fault) const override {
     const auto found = picks_.find(fault);
-    return found == picks_.end() ? std::vector<std::string>() : found->second;
+    return found == picks_.end() ? preemptions_.keys_of(fault) : found->second;
   }
 
  private:
@@ -111,6 +112,17 @@ class SimMoments final : public Moments, private sim::Interceptor {
 
   void started(NodeId node) override {
     if (is_store(node)) holds_.note_restart();
+    preemptions_.note_start(node);
+  }
+
+  std::optional<sim::PreemptionOrder> order_preemption(NodeId node) override {
+    const auto fault = std::ranges::find_if(active_, [&](const Fault& one) {
+      return one.kind == FaultKind::kPreempt && is_store(node) && covers(one, node, {});
+    });
+    return preemptions_.order_for(node, fault == active_.end() ? nullptr : &*fault);
+  }
+  void preempted(NodeId node, const sim::Preemption& preemption) override {
+    preemptions_.note(node, preemption);
   }
 
   void received(NodeId node, NodeId from) override {
@@ -251,6 +263,7 @@ class SimMoments final : public Moments, private sim::Interceptor {
   KeyedRandom& random_;
   std::size_t stores_;
   Holds holds_;
+  Preemptions preemptions_{random_};
   std::vector<Fault> active_;
   std::map<std::uint32_t, Waiting> waiting_;
   std::map<std::uint32_t, std::set<std::string>> met_;

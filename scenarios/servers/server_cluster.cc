@@ -140,6 +140,7 @@ std::unique_ptr<Node> ServerCluster::make_client(const scenarios::Workload& work
 bool ServerCluster::can(FaultKind kind) const {
   using enum FaultKind;
   if (kind == kLeaderHunt && !has_script_clients()) return system().has_raft_settings;
+  if (kind == kPreempt) return true;
   if (kind == kClientPause) return has_script_clients();
   if (const std::optional<bool> by_script = file().can_make(kind)) return *by_script;
   return SimCluster::can(kind) && kind != kStaleRead && kind != kDuplicate && kind != kWipe &&

@@ -83,7 +83,7 @@ std::uint64_t ServerCluster::damages(NodeId node) const {
 // until all nodes have been ready for a while.
 bool ServerCluster::can_afford(FaultKind kind, NodeId node) const {
   const bool is_disturbed = std::ranges::any_of(fault_periods(), [](const auto& period) {
-    return period.ended == TrueTime::never() &&
+    return period.ended == TrueTime::never() && period.fault.kind != FaultKind::kPreempt &&
            family_of(period.fault.kind) != scenarios::FaultFamily::kOperator;
   });
   return SimCluster::can_afford(kind, node) && !is_disturbed && script_->has_recovered() &&

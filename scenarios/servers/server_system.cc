@@ -154,7 +154,8 @@ class Preparations {
 void remove_idle_draws(Scenario& drawn) {
   drawn.reload = false;
   std::erase_if(drawn.faults, [](const Fault& fault) {
-    return family_of(fault.kind) == scenarios::FaultFamily::kMoment;
+    return family_of(fault.kind) == scenarios::FaultFamily::kMoment &&
+           fault.kind != FaultKind::kPreempt;
   });
 }
 

@@ -95,8 +95,10 @@ Problem check_server(const Scenario& scenario) {
     const std::string given =
         std::string("/program/server/occasional_faults: \"") + name_of(kind) + "\" ";
     if (!seen.insert(kind).second) return given + "appears twice";
+    if (kind == FaultKind::kPreempt) continue;
     if (!fails_calls(kind) && kind != FaultKind::kClockStep && kind != FaultKind::kDiskSlow)
-      return given + "is not an error of the disk, disk-slow or clock-step; use /swarm/kinds";
+      return given +
+             "is not an error of the disk, disk-slow, clock-step or preempt; use /swarm/kinds";
   }
   return {};
 }

@@ -359,7 +359,7 @@ void fields(V& v, ServerSpec& s) {
   v("own_faults", s.own_faults, {.doc = "Those of the script that a paced swarm adds."});
   v("occasional_faults", s.occasional_faults,
     {.doc = "Kinds with which some seeds of a paced swarm end: errors of the disk, disk-slow, "
-            "and clock-step."});
+            "and clock-step. Some seeds have `preempt` throughout."});
   v("setup", s.setup, {.doc = "Of a plain command: a line for the shell that runs before it."});
   v("check", s.check, {.doc = "Of a plain command: the line that judges the files after a crash."});
   v("crash", s.crash, {.doc = "The seeds number the cases of `plumbline crash`."});

@@ -93,6 +93,8 @@ class SteppedHost : public Host {
       timer_.reset();
       for (const auto& [topic, part] : parts_) part->before_step();
       if (timer_) world_.tasks.cancel_timer(*std::exchange(timer_, {}));
+      if (const auto order = sim::OperatingSystem::of(world_).take_preemption_order())
+        unsent_.push_back(ToSupervisor::encode(*order));
       has_started_ = true;
       for (Note& note : exchange(std::exchange(unsent_, {}))) take(std::move(note));
     });
@@ -130,6 +132,9 @@ class SteppedHost : public Host {
   }
   void on(const process_note::SystemCalls& calls) {
     run_->simulation.trace().details()->take_system_calls(world_.self, calls.lines);
+  }
+  void on(const sim::Preemption& preemption) {
+    sim::OperatingSystem::of(world_).note_preemption(preemption);
   }
   void on(const Stopped& stopped) {
     if (run_->options.on_stop) run_->options.on_stop(world_.self, stopped.kind, stopped.text);

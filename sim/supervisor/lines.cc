@@ -36,16 +36,41 @@ std::string_view take_json(std::string_view& text) {
 }
 
 // A path need not be UTF-8, so it has percent coding.
-std::string inputs_member(const std::vector<std::string>& paths) {
+std::string quote_path(std::string_view path) {
   const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '%'; };
+  return quote_json(encode_percent_except(path, is_plain));
+}
+
+std::string inputs_member(const std::vector<std::string>& paths) {
   std::string list;
-  for (const std::string& path : paths)
-    list += (list.empty() ? "" : ",") + quote_json(encode_percent_except(path, is_plain));
+  for (const std::string& path : paths) list += (list.empty() ? "" : ",") + quote_path(path);
   return list.empty() ? "" : R"(,"inputs":[)" + list + "]";
 }
 
 std::string calls_member(std::string_view calls) {
   return calls.empty() ? "" : R"(,"strace":)" + quote_json(calls);
+}
+
+std::string preemptions_member(const std::vector<sim::Preemption>& preemptions) {
+  std::string list;
+  for (const sim::Preemption& one : preemptions) {
+    list += fmt::format("{}[{},{},{},{},{},{}]", list.empty() ? "" : ",", one.id, one.thread,
+                        one.hold_ns, quote_path(one.module), one.offset, quote_path(one.function));
+  }
+  return list.empty() ? "" : R"(,"preempted":[)" + list + "]";
+}
+
+// [seed, steps per second, spared id...]
+sim::PreemptionOrder parse_order(std::string_view list) {
+  std::vector<std::uint64_t> numbers;
+  while (list != "]") {
+    const std::size_t end = list.find_first_of(",]", 1);
+    numbers.push_back(parse_number<std::uint64_t>(list.substr(1, end - 1)).value());
+    list.remove_prefix(end);
+  }
+  return {numbers.at(0),
+          static_cast<std::int64_t>(numbers.at(1)),
+          {numbers.begin() + 2, numbers.end()}};
 }
 
 }  // namespace
@@ -89,6 +114,8 @@ Step parse_step(std::string_view line) {
       step.is_timed = value == "true";
     } else if (name == R"("strace")") {
       step.is_straced = value == "true";
+    } else if (name == R"("preempt")") {
+      step.preemption = parse_order(value);
     } else if (name != R"("lockstep")") {
       members += fmt::format("{}{}:{}", members.empty() ? "" : ",", name, value);
     }
@@ -100,20 +127,23 @@ Step parse_step(std::string_view line) {
 }
 
 std::string done_line(std::optional<std::int64_t> wake_ns, std::string_view unfinished,
-                      const std::vector<std::string>& inputs, std::string_view calls) {
+                      const std::vector<std::string>& inputs, std::string_view calls,
+                      const std::vector<sim::Preemption>& preemptions) {
   // The mark tells this line from one that the program has written itself.
   std::string line = R"({"done":true,"supervised":true)";
   if (wake_ns) line += fmt::format(R"(,"wake_ns":{})", *wake_ns);
   if (!unfinished.empty()) {
     line += R"(,"unfinished":)" + quote_json(unfinished.substr(0, kUnfinishedBytesMax));
   }
-  return line + inputs_member(inputs) + calls_member(calls) + "}\n";
+  return line + inputs_member(inputs) + calls_member(calls) + preemptions_member(preemptions) +
+         "}\n";
 }
 
 std::string stopped_line(const Stopped& stopped, const std::vector<std::string>& inputs,
-                         std::string_view calls) {
-  return fmt::format(R"({{"stopped":"{}","text":{}{}}})", stopped.kind, quote_json(stopped.text),
-                     inputs_member(inputs) + calls_member(calls)) +
+                         std::string_view calls, const std::vector<sim::Preemption>& preemptions) {
+  return fmt::format(
+             R"({{"stopped":"{}","text":{}{}}})", stopped.kind, quote_json(stopped.text),
+             inputs_member(inputs) + calls_member(calls) + preemptions_member(preemptions)) +
          "\n";
 }
 

@@ -24,6 +24,8 @@
 namespace plumbline::programs {
 namespace {
 
+constexpr const char* kFixedAddresses = "fixed addresses (personality with ADDR_NO_RANDOMIZE)";
+
 #ifdef PLUMBLINE_TRACING
 // If no child can start, nothing is known to be missing. The start of the program reports that.
 bool works_in_child(bool (*trial)()) {
@@ -49,8 +51,7 @@ std::vector<MachineNeed> try_needs() {
            "start the container with --cap-add SYS_PTRACE --security-opt seccomp=unconfined, set "
            "kernel.yama.ptrace_scope to 0 or 1, or use a node with --lockstep",
            works_in_child(can_trace), true},
-          {"fixed addresses (personality with ADDR_NO_RANDOMIZE)",
-           "start the container with --security-opt seccomp=unconfined",
+          {kFixedAddresses, "start the container with --security-opt seccomp=unconfined",
            works_in_child(can_fix_addresses)},
           {"a trap for cpuid, which hides rdrand",
            "use a machine with cpuid_fault in /proc/cpuinfo, or take random numbers from the "
@@ -115,6 +116,12 @@ std::vector<std::string> missing_sysctls(const std::string& proc) {
 const std::vector<MachineNeed>& probe_machine() {
   static const std::vector<MachineNeed> needs = try_needs();
   return needs;
+}
+
+bool has_fixed_addresses() {
+  return std::ranges::any_of(probe_machine(), [](const MachineNeed& need) {
+    return need.name == kFixedAddresses && need.is_met;
+  });
 }
 
 std::string remedy_for_settings(const std::string& proc) {

@@ -16,6 +16,8 @@ struct MachineNeed {
 
 // Tries each need in a child process, at the first call.
 const std::vector<MachineNeed>& probe_machine();
+// One of these needs. Without it, the number of instructions between two calls does not repeat.
+bool has_fixed_addresses();
 
 // Says how to change each setting of this machine that can keep a simulated host from booting.
 // Empty if there is no such setting.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "real/inputs/folder_view.h"
+#include "sim/preemption/preemption.h"
 #include "sim/supervisor/lines.h"
 #include "sim/supervisor/note_encoding.h"
 
@@ -59,7 +60,7 @@ struct Drop {
 };
 
 using ToSupervisor = Vocabulary<Note::Topic::kProcesses, Open, BeginStep, Start, ShutDown, Resumed,
-                                Launch, Input, CloseInput, Signal, Drop>;
+                                Launch, Input, CloseInput, Signal, Drop, sim::PreemptionOrder>;
 
 // Where the simulator finds the host's files.
 struct Root {
@@ -97,6 +98,6 @@ struct Done {
 };
 
 using ToSimulator = Vocabulary<Note::Topic::kProcesses, Root, Output, Log, InputRead, Ended,
-                               MachineFile, SystemCalls, Done, Stopped>;
+                               MachineFile, SystemCalls, Done, Stopped, sim::Preemption>;
 
 }  // namespace plumbline::programs::supervisor::process_note

@@ -133,8 +133,7 @@ void Scheduler::end_call(State& thread) {
   thread.cpu_time += duration;
   ++thread.idle.polls;
   thread.idle.reads_in_a_row = 0;
-  const Nanos hold = is_preferred ? 0 : pace_.hold_duration(now_);
-  if (hold > 0) suspend({running_, {}, now_ + hold, now_, true});
+  if (const Nanos time = is_preferred ? 0 : pace_.hold_duration(now_); time > 0) hold(time);
 }
 
 int Scheduler::wake(const Event& event, int limit) {

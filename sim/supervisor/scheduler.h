@@ -107,6 +107,8 @@ class Scheduler {
   void yield() { may_switch_ = true; }
   // A deadline that has passed makes this an empty poll.
   void wait(const Event& event, std::optional<Nanos> deadline = {});
+  // The thread loses its processor. Only a signal brings it back sooner.
+  void hold(Nanos duration) { suspend({running_, {}, now_ + duration, now_, true}); }
   // The deadline of the wait that has just begun is a time of the wall clock.
   void follow_wall_clock();
   // If work takes time, the call does, and another thread may run before it returns.

@@ -31,12 +31,14 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
       try {
         program.run(*step);
       } catch (const Stopped& stopped) {
-        write_all(STDOUT_FILENO, stopped_line(stopped, program.new_inputs, take_calls(true)));
+        write_all(STDOUT_FILENO, stopped_line(stopped, program.new_inputs, take_calls(true),
+                                              program.preempter.take_preemptions()));
         return 1;
       }
       write_all(STDOUT_FILENO,
                 done_line(program.next_deadline(), program.streams.standard.at(0).unfinished(),
-                          std::exchange(program.new_inputs, {}), take_calls(false)));
+                          std::exchange(program.new_inputs, {}), take_calls(false),
+                          program.preempter.take_preemptions()));
     }
     return 0;
 #else

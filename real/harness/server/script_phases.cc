@@ -70,6 +70,8 @@ bool has_served(const checker::History& history, TrueTime since, TrueTime until)
 TrueTime calm_since(const std::vector<scenarios::FaultPeriod>& periods) {
   TrueTime since;
   for (const scenarios::FaultPeriod& period : periods) {
+    // A server has to serve and to recover while its threads are preempted.
+    if (period.fault.kind == scenarios::FaultKind::kPreempt) continue;
     if (!period.fault.stays) since = std::max(since, period.ended);
   }
   return since;

@@ -3,6 +3,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/preemption/preemption.h"
+
 namespace plumbline::programs {
 
 // Why a program cannot go on. In a step, it takes the place of Done.
@@ -11,6 +13,7 @@ struct Stopped {
   std::string text;
   std::vector<std::string> inputs = {};  // as in Done
   std::string calls = {};
+  std::vector<sim::Preemption> preemptions = {};
 };
 
 }  // namespace plumbline::programs

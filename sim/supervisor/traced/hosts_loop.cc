@@ -107,6 +107,10 @@ class AllHosts {
       host.notes.insert(host.notes.end() - 1,
                         ToSimulator::encode(process_note::MachineFile{std::move(path)}));
     }
+    // They come first, because a note about the end of a command may end the run.
+    auto place = host.notes.begin();
+    for (const sim::Preemption& one : host.program.preempter.take_preemptions())
+      place = host.notes.insert(place, ToSimulator::encode(one)) + 1;
     if (host.program.strace) {
       const bool has_stopped = ToSimulator::holds<Stopped>(host.notes.back());
       const process_note::SystemCalls calls{host.program.strace->take_lines(has_stopped)};

@@ -122,6 +122,7 @@ void prepare_executable(Program& program, Thread& thread) {
         {SYS_mmap, {0, PATH_MAX, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS}});
     vdso = program.clock_page.map_into(thread, pass_text(thread, program.clock_page.path()));
   });
+  thread.vdso = vdso;
   // The stack has argc, the arguments and a null, the variables and a null, and the auxiliary
   // vector.
   StackReader stack(thread);

@@ -78,6 +78,9 @@ class ProcessModel : public Model {
     program_.remove_command(drop.command);
     unread_.erase(drop.command);
   }
+  void on(const sim::PreemptionOrder& order) {
+    program_.preempter.follow(order, program_.scheduler.now());
+  }
   void on(const auto&) { PLUMB_ASSERT(false, "a note that frames a step stands within it"); }
 
   Host& host_;

@@ -20,7 +20,6 @@
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/inputs.h"
 #include "sim/supervisor/traced/launch.h"
-#include "sim/supervisor/traced/spin.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -134,6 +133,7 @@ void Program::run(const Step& step) {
   children.begin_step();
   if (step.seed) scheduler.set_seed(combine(salt_, *step.seed));
   set_clocks(step.now_ns, step.wall_ns);
+  if (step.preemption) preempter.follow(*step.preemption, scheduler.now());
   streams.standard.at(0).add_input(step.message);
   run_threads();
   children.end_step();
@@ -196,8 +196,7 @@ void Program::run_thread(Thread& thread) {
     if (thread.on_wake) std::exchange(thread.on_wake, {})(scheduler.woken_by(thread.id));
     if (thread.waits_for_disk) return;
     clock_page.publish(scheduler, wall_offset);
-    const std::optional<int> stop =
-        run_to_next_stop(*this, thread, std::exchange(thread.signal, 0));
+    const std::optional<int> stop = preempter.run(*this, thread, std::exchange(thread.signal, 0));
     clock_page.count_reads(scheduler);
     if (!stop) return;
     const int status = *stop;
@@ -226,6 +225,7 @@ void Program::on_call(Thread& thread) {
   if (!std::exchange(thread.traps_cpuid, true)) return trap_cpuid(thread);
   const Call call = thread.call();
   scheduler.begin_call();
+  thread.is_at_site = true;
   // Lookups take no time and count in no hash, so that one more moves no later event.
   const bool is_lookup = note_path_of_call(*this, thread, call);
   thread.lookups_in_a_row = is_lookup ? std::min(thread.lookups_in_a_row + 1, kLookupsMax) : 0;
@@ -251,6 +251,8 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   child.command = thread.command;
   if (host != nullptr) child.started = scheduler.now();
   child.scratch = thread.scratch;
+  child.vdso = thread.vdso;
+  child.is_at_site = thread.is_at_site = true;
   child.traps_cpuid = thread.traps_cpuid;
   child.settings = thread.settings;
   child.creator = flags & CLONE_THREAD ? thread.creator : thread.id;
@@ -261,6 +263,7 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
     children.add(tid);
   }
   children.wait_for_birth(tid);
+  child.load_registers();
   if (flags & CLONE_PARENT_SETTID) thread.store(call.args[2], id);
   if (flags & CLONE_CHILD_SETTID) child.store(call.args[3], id);
   if (flags & CLONE_CHILD_CLEARTID) child.clear_at_exit = call.args[3];
@@ -295,7 +298,10 @@ void Program::on_exec(Thread& thread) {
 void Program::on_signal(Thread& thread, int signal) {
   siginfo_t info{};
   ::ptrace(PTRACE_GETSIGINFO, thread.tid(), 0, &info);
-  if (signal == SIGSEGV && info.si_code == SI_KERNEL && emulate_instruction(*this, thread)) return;
+  if (signal == SIGSEGV && info.si_code == SI_KERNEL && emulate_instruction(*this, thread)) {
+    thread.is_at_site = true;
+    return;
+  }
   translate_signal(*this, info);
   ::ptrace(PTRACE_SETSIGINFO, thread.tid(), 0, &info);
   if ((host != nullptr || !is_first_process(thread)) && thread.is_fatal(signal))

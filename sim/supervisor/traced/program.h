@@ -14,6 +14,7 @@
 #include "sim/supervisor/traced/children.h"
 #include "sim/supervisor/traced/clock_page.h"
 #include "sim/supervisor/traced/launch.h"
+#include "sim/supervisor/traced/preempter.h"
 #include "sim/supervisor/traced/strace.h"
 #include "sim/supervisor/traced/streams.h"
 #include "sim/supervisor/traced/tracee.h"
@@ -66,6 +67,10 @@ struct Thread : Tracee {
   Nanos cpu_time_of_ended = 0;  // in the first thread: of the other threads that have ended
   CommandId command = 0;
   int lookups_in_a_row = 0;
+  Word vdso = 0;  // the address of the library of clock_page.h, or 0
+  // For the Preempter. Only stops that the seed decides make a site.
+  bool is_at_site = false;
+  std::optional<Walk> sequel = {};
   // Only on a host.
   Nanos started = 0;
   long last_call = -1;
@@ -153,6 +158,7 @@ class Program {
   Host* host = nullptr;  // null for a Maelstrom node
   Scheduler scheduler;
   std::optional<Strace> strace;  // set before the first command, or never
+  Preempter preempter;
   Streams streams;
   Children& children;
   Watches watches;

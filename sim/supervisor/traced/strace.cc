@@ -17,9 +17,13 @@ constexpr std::size_t kStepBytesMax = 8 << 20;
 
 }  // namespace
 
-int Strace::run(ThreadId id, Tracee& thread, int signal) {
+void Strace::switch_to(ThreadId id) {
   show_unfinished(/*even_if_ready=*/false);
   last_ = id;
+}
+
+int Strace::run(ThreadId id, Tracee& thread, int signal) {
+  switch_to(id);
   for (;;) {
     if (thread.is_before_call()) {
       PLUMB_ASSERT(signal == 0 && open_.contains(id));
@@ -30,19 +34,16 @@ int Strace::run(ThreadId id, Tracee& thread, int signal) {
     take_result(id, thread, signal);
     if (signal != 0) add_line(id, "--- " + name_of_signal(signal) + " ---");
     const int status = thread.run(std::exchange(signal, 0));
-    if (!thread.is_before_call()) return status;
-    begin_call(id, thread);
-    const Call call = thread.call();
-    if (!row_of(call.number).treatment(is_on_host_).lets_pass(call)) return status;
+    if (!thread.is_before_call() || !begin_call(id, thread)) return status;
   }
 }
 
-void Strace::begin_call(ThreadId id, const Tracee& thread) {
-  if (const auto open = open_.find(id); open != open_.end()) {
-    if (open->second.text.number() == thread.call().number) return;
-    end_call(id, open->second.text.without_result() + " = ?");
-  }
-  open_.emplace(id, OpenCall{CallText(thread), scheduler_.now()});
+bool Strace::begin_call(ThreadId id, const Tracee& thread) {
+  const Call call = thread.call();
+  if (open_.contains(id) && open_.at(id).text.number() != call.number)
+    end_call(id, open_.at(id).text.without_result() + " = ?");
+  if (!open_.contains(id)) open_.emplace(id, OpenCall{CallText(thread), scheduler_.now()});
+  return row_of(call.number).treatment(is_on_host_).lets_pass(call);
 }
 
 void Strace::take_result(ThreadId id, const Tracee& thread, int signal) {

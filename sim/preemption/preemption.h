@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+// What the simulator and a supervisor exchange about the fault `preempt`.
+namespace plumbline::sim {
+
+// It holds for one start of one node, until the next order.
+struct PreemptionOrder {
+  std::uint64_t seed = 0;
+  std::int64_t steps_per_second = 0;       // of simulated time; 0 ends the fault
+  std::vector<std::uint32_t> spared = {};  // the ids of preemptions that an override has removed
+};
+
+// A thread has lost its processor before the instruction at `offset`.
+struct Preemption {
+  std::uint32_t id = 0;  // the same in runs that have other operations or other preemptions
+  int thread = 0;
+  std::int64_t hold_ns = 0;
+  std::string module = {};  // these three are those of symbols::Place
+  std::uint64_t offset = 0;
+  std::string function = {};
+};
+
+}  // namespace plumbline::sim

@@ -1,0 +1,70 @@
+#include "sim/supervisor/preemption_plan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "nodes/base/assert.h"
+#include "nodes/base/hash.h"
+
+namespace plumbline::programs::supervisor {
+
+std::uint64_t Walk::draw(const char* purpose, std::uint64_t bound) const {
+  return combine(key_, hash_name(purpose)) % bound;
+}
+
+int Walk::moves() const {
+  const std::uint64_t most = draw("is far", 64) == 0 ? 8'192 : 16 << 2 * draw("scale", 3);
+  return static_cast<int>(1 + draw("moves", most));
+}
+
+// A walk that leaps always stays in the code that has made the system call, and in its callers. One
+// that never leaps reaches the innermost functions, but only near the site.
+bool Walk::leaps(int move) const {
+  constexpr std::uint64_t kEighths[] = {0, 4, 7, 8};
+  return combine(key_, move) % 8 < kEighths[draw("leaps", std::size(kEighths))];
+}
+
+// From 0.25 to 128 ms. Another thread often needs a request from outside before it does anything.
+Nanos Walk::hold() const { return Nanos{250'000} << draw("hold", 10); }
+
+std::optional<Walk> Walk::sequel() const {
+  if (draw("ends", 2) == 0) return std::nullopt;
+  return Walk(site_, combine(key_, hash_name("sequel")));
+}
+
+void PreemptionPlan::follow(sim::PreemptionOrder order, Nanos now) {
+  order_ = std::move(order);
+  paid_until_ = now - kHeadStart;
+  sites_.clear();
+}
+
+std::optional<Walk> PreemptionPlan::visit(std::uint64_t site, Nanos now) {
+  PLUMB_ASSERT(is_on());
+  Site& state = sites_[site];
+  const std::uint64_t key = combine(mix(order_.seed), site);
+  const Walk walk(site, combine(key, state.walks));
+  // Without this draw, the walks of a busy site would always take the first visits after a pause.
+  constexpr std::uint64_t kEagerWalks = 8;
+  const bool is_drawn = combine(~key, state.visits++) % (kEagerWalks + state.walks) < kEagerWalks;
+  if (!is_drawn || !can_afford(walk, now)) return std::nullopt;
+  ++state.walks;
+  return walk;
+}
+
+bool PreemptionPlan::can_afford(const Walk& walk, Nanos now) const {
+  const auto site = sites_.find(walk.site());  // a sequel may be left from an earlier order
+  return site != sites_.end() && site->second.spent < now - paid_until_;
+}
+
+void PreemptionPlan::charge(const Walk& walk, int steps, bool has_arrived) {
+  const Nanos cost = std::max(steps * Nanos{1'000'000'000} / order_.steps_per_second,
+                              has_arrived ? 2 * walk.hold() : 0);
+  sites_.at(walk.site()).spent += cost;
+  paid_until_ += cost;
+}
+
+bool PreemptionPlan::is_spared(const Walk& walk) const {
+  return std::ranges::count(order_.spared, walk.id()) > 0;
+}
+
+}  // namespace plumbline::programs::supervisor

@@ -1,0 +1,46 @@
+#include "sim/supervisor/traced/preempter.h"
+
+#include "nodes/base/hash.h"
+#include "sim/supervisor/traced/program.h"
+#include "sim/supervisor/traced/spin.h"
+#include "sim/supervisor/traced/walker.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+// Most calls are made by the same few functions of a library. The depth of the stack tells their
+// callers apart. Stacks are aligned, to at least 2 KiB in Go, so all threads have the same sites.
+std::uint64_t site_of(const Thread& thread) {
+  return combine(mix(thread.registers().rip), thread.registers().rsp % 2'048);
+}
+
+}  // namespace
+
+std::optional<int> Preempter::run(Program& program, Thread& thread, int signal) {
+  const bool is_at_site = std::exchange(thread.is_at_site, false);
+  std::optional<Walk> walk = std::exchange(thread.sequel, {});
+  if (!plan_.is_on() || program.threads.size() == 1 || signal != 0 || !can_walk(thread))
+    return run_to_next_stop(program, thread, signal);
+  const Nanos now = program.scheduler.now();
+  if (is_at_site) walk = plan_.visit(site_of(thread), now);
+  for (; walk && plan_.can_afford(*walk, now); walk = walk->sequel()) {
+    const WalkEnd end = take_walk(program, thread, *walk);
+    plan_.charge(*walk, end.steps, end.kind == WalkEnd::kArrived);
+    if (end.kind == WalkEnd::kStopped) return end.stop;
+    if (end.kind == WalkEnd::kGaveUp) break;
+    if (plan_.is_spared(*walk)) continue;
+    preempt(program, thread, *walk);
+    return std::nullopt;
+  }
+  return run_to_next_stop(program, thread, 0);
+}
+
+void Preempter::preempt(Program& program, Thread& thread, const Walk& walk) {
+  auto [module, offset, function] = symbols_.place_of(thread.tid(), thread.registers().rip);
+  preemptions_.push_back(
+      {walk.id(), thread.id, walk.hold(), std::move(module), offset, std::move(function)});
+  program.scheduler.hold(walk.hold());
+  thread.sequel = walk.sequel();
+}
+
+}  // namespace plumbline::programs::supervisor

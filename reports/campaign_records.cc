@@ -42,6 +42,8 @@ CampaignRecord campaign_in(const Json& json) {
   for (const Json& name : member(json, "local_scenarios")) {
     if (name.is_string()) record.local_scenarios.insert(name.get<std::string>());
   }
+  if (const Json& points = member(json, "crash_points"); points.is_object())
+    record.crash_points = {count_in(points, "checked"), count_in(points, "all")};
   return record;
 }
 
@@ -95,24 +97,28 @@ std::string to_line(const CampaignRecord& record) {
   for (const KnownProbe& probe : record.probes) probes[probe.name] = probe.required;
   Json programs = Json::object();
   for (const auto& [name, scenario] : record.programs) programs[name] = parsed(scenario);
-  return dumped({{"v", 1},
-                 {"type", "campaign"},
-                 {"id", record.id},
-                 {"shard", record.shard},
-                 {"shards", record.shards},
-                 {"finished", record.finished},
-                 {"build", record.build},
-                 {"program", record.program},
-                 {"commit", record.commit},
-                 {"date", record.date},
-                 {"time", record.time},
-                 {"plant", record.plant},
-                 {"scenarios", record.scenarios},
-                 {"scenario_hashes", record.scenario_hashes},
-                 {"local_scenarios", record.local_scenarios},
-                 {"stores", record.stores},
-                 {"programs", programs},
-                 {"probes", probes}});
+  Json json = {{"v", 1},
+               {"type", "campaign"},
+               {"id", record.id},
+               {"shard", record.shard},
+               {"shards", record.shards},
+               {"finished", record.finished},
+               {"build", record.build},
+               {"program", record.program},
+               {"commit", record.commit},
+               {"date", record.date},
+               {"time", record.time},
+               {"plant", record.plant},
+               {"scenarios", record.scenarios},
+               {"scenario_hashes", record.scenario_hashes},
+               {"local_scenarios", record.local_scenarios},
+               {"stores", record.stores},
+               {"programs", programs},
+               {"probes", probes}};
+  if (record.crash_points)
+    json["crash_points"] = {{"checked", record.crash_points->part},
+                            {"all", record.crash_points->whole}};
+  return dumped(json);
 }
 
 std::vector<CampaignRecord> parse_campaigns(std::string_view text) {
@@ -202,6 +208,29 @@ void add_probe_chances(const std::vector<CampaignRecord>& records, SuiteSummary&
     }
     summary.probes[probe].chances = seeds;
   }
+}
+
+void add_crash_points(const std::vector<CampaignRecord>& records, SuiteSummary& summary) {
+  const auto newest = std::find_if(records.rbegin(), records.rend(),
+                                   [](const auto& one) { return one.crash_points.has_value(); });
+  if (newest == records.rend()) return;
+  std::map<std::uint64_t, std::uint64_t> checked;  // by shard
+  for (const CampaignRecord& one : records) {
+    if (one.crash_points && one.id == newest->id && one.build == newest->build &&
+        one.shards == newest->shards)
+      checked[one.shard] = std::max(checked[one.shard], one.crash_points->part);
+  }
+  Share share = *newest->crash_points;
+  share.part =
+      std::ranges::min_element(checked, {}, [](const auto& one) { return one.second; })->second;
+  summary.crash_points = share;
+  std::string note = fmt::format(
+      "checked {} of {} ({}), on {}", with_commas(share.part), counted(share.whole, "crash point"),
+      percent_text(share.part, share.whole), counted(summary.total(), "disk"));
+  if (checked.size() < newest->shards)
+    note += fmt::format(", but only the part of {} of {} shards", checked.size(), newest->shards);
+  if (share.part < share.whole) note += "; rare calls came first; repeat the command to go on";
+  summary.notes.insert(summary.notes.begin(), note);
 }
 
 void add_stores(const std::vector<CampaignRecord>& records, SuiteSummary& summary) {

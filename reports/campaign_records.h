@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -34,6 +35,8 @@ struct CampaignRecord {
   std::string time = {};  // At which its directory was begun. Records of 0.4.0 have only the date.
   std::map<std::string, std::string> programs =
       {};  // By name: each scenario with a program, as JSON.
+  // Of `plumbline crash`, once it has ended: the points for which this shard has done its part.
+  std::optional<Share> crash_points = {};
 };
 
 // One line, without its end.
@@ -61,6 +64,9 @@ void set_folder(const std::string& out, SuiteSummary& summary);
 
 // Sets ProbeCounts::chances: the seeds of the scenarios of those campaigns that require the probe.
 void add_probe_chances(const std::vector<CampaignRecord>& records, SuiteSummary& summary);
+
+// Sets SuiteSummary::crash_points from the newest campaign, and adds a note with that share.
+void add_crash_points(const std::vector<CampaignRecord>& records, SuiteSummary& summary);
 
 // Fills SuiteSummary::stores. A scenario whose store no record names keeps a row of its own.
 void add_stores(const std::vector<CampaignRecord>& records, SuiteSummary& summary);

@@ -30,11 +30,20 @@ Share Retest::now() const {
 
 Retest::Answer Retest::answer() const {
   if (now().part + count_endings(own, Ending::kSameFailure) > 0) return Answer::kStillFails;
+  if (crash_points) {
+    const bool is_complete =
+        crash_points->part == crash_points->whole && count_endings(neighbours, Ending::kOpen) == 0;
+    return is_complete ? Answer::kFixed : Answer::kUnproven;
+  }
   return proves_fix(saved, count_endings(neighbours, Ending::kPass)) ? Answer::kFixed
                                                                      : Answer::kUnproven;
 }
 
 std::string Retest::describe_counts() const {
+  if (crash_points) {
+    return fmt::format("fails on {} of {} disks now, at {} of {} crash points", now().part,
+                       now().whole, crash_points->part, crash_points->whole);
+  }
   if (saved.whole == 0) {
     return fmt::format(
         "fails in {} of {} neighbouring runs now; none was counted when it was saved", now().part,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -23,6 +24,9 @@ struct Retest {
   std::vector<Ending> neighbours;
   std::set<std::string> other_failures;  // their identities
   std::string program = {};              // its command and folder; empty if the code is compiled in
+  // For a failure at a crash point: how many points were checked again. The neighbours are their
+  // cases.
+  std::optional<Share> crash_points = {};
 
   Share now() const;
   // Only passes speak for a fix: another failure may have ended a run before this one could show.

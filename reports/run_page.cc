@@ -10,6 +10,7 @@
 #include "checker/guarantees/ending.h"
 #include "checker/history/text.h"
 #include "checker/verdict/loss.h"
+#include "reports/crash_section.h"
 #include "reports/cycle_figure.h"
 #include "reports/diagram/facts.h"
 #include "reports/diagram/page_files.h"
@@ -294,7 +295,7 @@ std::string run_page(const RunFiles& run, const PageOptions& options) {
   const Diagram diagram = diagram_of(run);
   std::string body = strip(run);
   for (const std::string& note : run.notes) body += banner(note);
-  body += svg_patterns() + standstill_section(run);
+  body += svg_patterns() + standstill_section(run) + crash_section(run);
   const std::string story = run.why ? story_section(*run.why) : "";
   const std::string proof = what_went_wrong(run, diagram);
   std::string details = run.why ? why_section(*run.why) : "";

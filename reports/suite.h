@@ -147,6 +147,7 @@ struct SuiteSummary {
   std::string time = {};
   std::map<std::string, std::string> acceptances = {};
   std::map<std::string, std::uint64_t> cautions = {};  // see checker::CheckResult::cautions
+  std::optional<Share> crash_points = {};  // of `plumbline crash`, whose seeds are disks
 
   // The rows of a report that has only one table of verdicts, and the heading of their names.
   const std::map<std::string, VerdictCounts>& rows() const {

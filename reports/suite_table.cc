@@ -49,8 +49,13 @@ std::string row(const Layout& layout, std::string_view name, const VerdictCounts
   return out + "\n";
 }
 
-std::string header(const Layout& layout, std::string_view heading) {
-  std::string out = fmt::format("{:<{}} {:>9}", heading, layout.name_width, "seeds");
+std::string noun_of_seed(const SuiteSummary& summary) {
+  return summary.crash_points ? "disk" : "seed";
+}
+
+std::string header(const Layout& layout, const SuiteSummary& summary) {
+  std::string out = fmt::format("{:<{}} {:>9}", summary.row_heading(), layout.name_width,
+                                noun_of_seed(summary) + "s");
   for (const SeedVerdict verdict : layout.columns) {
     out += fmt::format(" {:>{}}", look_of(verdict).name, width_of(verdict));
   }
@@ -59,6 +64,7 @@ std::string header(const Layout& layout, std::string_view heading) {
 
 std::string totals(const SuiteSummary& summary) {
   const OutcomeCounts& ops = summary.operations;
+  if (summary.crash_points) return {};  // a note has their share
   // Real runs have no events and no simulated time.
   if (summary.events == 0 && ops.total() > 0)
     return counted(summary.total(), "seed") + ", " + counted(ops.total(), "operation") + "\n";
@@ -112,11 +118,12 @@ std::string cautions(const SuiteSummary& summary) {
   return out;
 }
 
-std::string cluster_lines(const Cluster& cluster, const std::string& status, bool colour) {
+std::string cluster_lines(const SuiteSummary& summary, const Cluster& cluster, bool colour) {
+  const std::string status = summary.status_of(cluster);
   std::string out =
       coloured(std::string(look_of(cluster.verdict).word), cluster.verdict, colour) +
       fmt::format("  {}  {}, first {} of {}{}{}\n", plain(cluster.shape()),
-                  counted(cluster.count, "seed"), seed_text(cluster.first().seed),
+                  counted(cluster.count, noun_of_seed(summary)), seed_text(cluster.first().seed),
                   plain(cluster.first().scenario), status.empty() ? "" : "; ", status);
   if (!cluster.sentence.empty())
     out += "  " + plain(shortened(cluster.sentence, kTerminalSentenceMax)) + "\n";
@@ -126,6 +133,8 @@ std::string cluster_lines(const Cluster& cluster, const std::string& status, boo
     out += "  most frequent faults: " + plain(cluster.frequent_faults) + "\n";
   }
   if (!cluster.first().replay.empty()) out += "  replay:  " + plain(cluster.first().replay) + "\n";
+  if (summary.crash_points && !cluster.first().run.empty())
+    out += "  files:   " + plain(cluster.first().replay) + " --disk disk\n";
   return out;
 }
 
@@ -136,7 +145,7 @@ std::string suite_table(const SuiteSummary& summary, const TableOptions& options
   for (const auto& [name, counts] : summary.rows()) {
     layout.name_width = std::max(layout.name_width, std::min(plain(name).size(), kNameMax));
   }
-  std::string out = header(layout, summary.row_heading());
+  std::string out = header(layout, summary);
   for (const auto& [name, counts] : summary.rows()) {
     out += row(layout, shortened(name, kNameMax), counts);
   }
@@ -148,7 +157,7 @@ std::string suite_table(const SuiteSummary& summary, const TableOptions& options
   out += cautions(summary);
   for (std::size_t i = 0; i < summary.clusters.size() && i < options.clusters_max; ++i) {
     const Cluster& cluster = summary.clusters[i];
-    out += "\n" + cluster_lines(cluster, summary.status_of(cluster), options.colour);
+    out += "\n" + cluster_lines(summary, cluster, options.colour);
   }
   if (summary.clusters.size() > options.clusters_max) {
     out += fmt::format("\n... and {} more groups of failures in suite.html\n",

@@ -62,8 +62,9 @@ std::string failure_block(const Failure& failure, bool colour) {
 std::string Progress::facts(std::uint64_t done, std::uint64_t failures, Elapsed elapsed) const {
   const auto ms = static_cast<std::uint64_t>(elapsed.count());
   std::string out = with_commas(done);
-  if (total_ > 0) out += fmt::format("/{} seeds, {} %", with_commas(total_), done * 100 / total_);
-  if (total_ == 0) out += " seeds";
+  if (total_ > 0)
+    out += fmt::format("/{} {}, {} %", with_commas(total_), things_, done * 100 / total_);
+  if (total_ == 0) out += fmt::format(" {}", things_);
   out += fmt::format(", {} failed", with_commas(failures));
   const double seconds = static_cast<double>(ms) / 1000.0;
   if (ms > 0) out += fmt::format(", {:.1f}/s", static_cast<double>(done) / seconds);

@@ -44,7 +44,8 @@ class Progress {
   using Elapsed = std::chrono::milliseconds;
 
   // `total` 0: the number of seeds is not known (a time budget decides).
-  Progress(ProgressStyle style, std::uint64_t total) : style_(style), total_(total) {}
+  Progress(ProgressStyle style, std::uint64_t total, const char* things = "seeds")
+      : style_(style), total_(total), things_(things) {}
 
   // REQUIRES: neither `done` nor `elapsed` goes back.
   std::string update(std::uint64_t done, std::uint64_t failures, Elapsed elapsed);
@@ -60,6 +61,7 @@ class Progress {
 
   ProgressStyle style_;
   std::uint64_t total_;
+  const char* things_;
   std::uint64_t tenths_told_ = 0;
   std::optional<std::uint64_t> done_told_;
   Elapsed told_at_{0};

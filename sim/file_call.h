@@ -30,7 +30,6 @@ struct FileCall {
   // Of a sync that has bytes to write: how many of those came before. Otherwise -1.
   std::int64_t number = -1;
   bool allocates = false;
-  bool has_failed = false;
 };
 
 // Makes one call of a start fail.

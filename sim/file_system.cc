@@ -202,8 +202,7 @@ void FileSystem::record_failure(Failure failure, std::string_view path, std::uin
   const trace::Kind& kind = failure == Failure::kFull   ? disk_records::kFull
                             : failure == Failure::kRead ? disk_records::kReadFailed
                                                         : disk_records::kWriteFailed;
-  if (failure != Failure::kRead)
-    announce({Kind::kWrite, std::string(path), "", 0, offset, count, -1, false, true});
+  if (failure != Failure::kRead) announce({Kind::kWrite, std::string(path), "", 0, offset, count});
   disk_.tell(kind, name_in_trace(path), offset, 0, count);
 }
 
@@ -246,9 +245,10 @@ Status FileSystem::sync(Yield& yield, const Name& file, const std::string& path,
   call.size = point.pages.size() * kPageBytes;
   const auto before_effect = [&]() -> SimDisk::Spared {
     if (!point.pages.empty()) call.number = syncs_++;
-    call.has_failed = failure_ && failure_->number == call.number;
     announce(call);
-    return call.has_failed ? spared_by(failure_->kind, point) : nullptr;
+    return failure_ && failure_->number == call.number && call.number >= 0
+               ? spared_by(failure_->kind, point)
+               : nullptr;
   };
   if (inode != nullptr && (!point.pages.empty() || point.size != inode->durable_size()))
     return disk_.sync(yield, *inode, name_in_trace(path), point, store, before_effect);

@@ -20,6 +20,7 @@
 #include "scenarios/explore/run_outcome.h"
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/run/checkout.h"
+#include "scenarios/run/disk_files.h"
 #include "scenarios/spec/seeds.h"
 #include "sim/simulated_code.h"
 
@@ -37,6 +38,7 @@ struct ReplayArguments {
   std::vector<std::string> settings;
   std::string until;
   std::string out;
+  std::string disk;
   std::string format = "text";
   bool no_fork = false;
   bool prints_events = false;
@@ -210,6 +212,14 @@ Exit report_replay(const ReplayArguments& arguments, const scenarios::RunFile& f
   return exit_of_replay(comparison, replayed.result);
 }
 
+Status write_crashed_disk(const scenarios::SimCluster& cluster, const std::string& folder) {
+  if (cluster.crashed_disk() != nullptr)
+    return scenarios::write_disk(*cluster.crashed_disk(), folder);
+  return Error{Errc::kInvalid,
+               "--disk: this run reaches no crash point; for the files of its nodes, use --until "
+               "with --out"};
+}
+
 Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
                  const scenarios::Recording& recording) {
   std::optional<StdoutToStderr> diverted(std::in_place);
@@ -240,6 +250,14 @@ Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
   }
   run.run();
   guarded->end_capture();
+  if (!arguments.disk.empty()) {
+    const Status written = write_crashed_disk(run.cluster(), arguments.disk);
+    diverted.reset();
+    if (!written) return refuse_replay(written.error());
+    print_text("wrote the disk to %s; $DATA is its folder data\n",
+               reports::plain(arguments.disk).c_str());
+    return Exit::kPassed;
+  }
   Replayed replayed{run.judge()};
   const scenarios::RunFile& file = recording.file;
   const sim::TraceRecorder& trace = run.simulation().trace();
@@ -326,6 +344,10 @@ void add_replay(CLI::App& app, Program& program) {
   command->add_option(
       "--out", arguments->out,
       "write the files of the run to this directory; with --until, those of the nodes");
+  command
+      ->add_option("--disk", arguments->disk,
+                   "of a crash point: write the files that the crash has left to this new folder")
+      ->excludes("--until", "--out");
   command->add_flag("--no-fork", arguments->no_fork,
                     "run in this process, as under a debugger; a crash then gets no report");
   add_format_option(*command, arguments->format);

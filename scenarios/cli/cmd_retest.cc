@@ -72,7 +72,8 @@ void print_retest(const std::string& identity, const reports::Retest& found) {
   if (found.answer() != Answer::kUnproven) return;
   print_text(
       "%s\n",
-      found.saved.whole == 0
+      found.crash_points ? "To check all points, run plumbline crash again, with a ledger."
+      : found.saved.whole == 0
           ? "To get counts, shrink the run with a build in which it fails."
           : "Try more --neighbours, or another seed of this failure, or run the campaign again.");
 }

@@ -48,6 +48,10 @@ constexpr std::uint64_t kSeedsByDefault = 1000;
 constexpr std::uint64_t kSeedsPerStore = 15;
 constexpr const char* kSeedsWithBin = "20";
 constexpr std::uint64_t kRepeatedPercentOfPrograms = 10;
+// The second run of a crash point repeats the whole work too.
+constexpr std::uint64_t kRepeatedPercentOfCrashes = 1;
+constexpr const char* kAllCrashSeeds = "1000000000";
+constexpr std::uint64_t kCrashSecondsByDefault = 300;
 
 struct SimArguments {
   std::vector<std::string> scenarios;
@@ -188,7 +192,8 @@ Status to_options(const Program& program, const SimArguments& arguments,
   if (const Status seeds = choose_seeds(program, arguments, options); !seeds) return seeds;
   if (const Status chosen = choose_scenarios(program, paths, options); !chosen) return chosen;
   if (!arguments.names_determinism && std::ranges::any_of(options.suite, has_program))
-    options.determinism_percent = kRepeatedPercentOfPrograms;
+    options.determinism_percent =
+        options.has_crash_points() ? kRepeatedPercentOfCrashes : kRepeatedPercentOfPrograms;
   return {};
 }
 
@@ -226,9 +231,11 @@ reports::CampaignRecord campaign_record(const Program& program, const SimArgumen
     const scenarios::Scenario& scenario = job.request.scenario;
     record.scenario_hashes.emplace(scenario.name, scenarios::scenario_hash_text(scenario));
   }
-  record.id = "the " + reports::counted(options.count, "seed") + " from " +
-              scenarios::seed_text(options.first_seed) + " (suite " + hex16(hash).substr(0, 8) +
-              ")";
+  record.id = arguments.seeds == kAllCrashSeeds
+                  ? "the crash points"
+                  : "the " + reports::counted(options.count, "seed") + " from " +
+                        scenarios::seed_text(options.first_seed);
+  record.id += " (suite " + hex16(hash).substr(0, 8) + ")";
   if (std::ranges::all_of(options.suite, has_program)) {
     for (const scenarios::Scenario& one : options.suite) {
       for (const std::string& name : one.probes) record.probes.push_back({name, true});
@@ -266,11 +273,19 @@ Status note_campaign(const std::string& out, reports::CampaignRecord record) {
 
 // Adds a note about the seeds that did not run.
 Status run_campaign(CampaignOptions options, const TerminalOptions& terminal,
-                    std::vector<std::string>& notes) {
+                    std::vector<std::string>& notes, reports::CampaignRecord& record) {
   const std::string out = options.out;
+  const bool counts_points = options.has_crash_points();
   milliseconds_since_start();
-  reports::Progress progress(progress_style(terminal),
-                             options.shard.share_of(options.count) + options.regressions.size());
+  const scenarios::Scenario& first = options.suite.front();
+  reports::Progress progress(
+      progress_style(terminal),
+      counts_points ? options.systems->of(first).draw_crash(first, 0).points
+                    : options.shard.share_of(options.count) + options.regressions.size(),
+      counts_points ? "crash points" : "seeds");
+  const auto done = [&](const CampaignProgress& p) {
+    return counts_points ? p.points_done : p.done;
+  };
   options.on_slow_seed = [&](const std::string& line) {
     if (progress_style(terminal) != reports::ProgressStyle::kNone)
       print_progress("%s%s\n", progress.clear().c_str(), line.c_str());
@@ -278,10 +293,11 @@ Status run_campaign(CampaignOptions options, const TerminalOptions& terminal,
   Campaign campaign(std::move(options));
   const auto elapsed = [] { return reports::Progress::Elapsed(milliseconds_since_start()); };
   const Status ran = campaign.run(interrupted, [&](const CampaignProgress& p) {
-    print_progress("%s", progress.update(p.done, p.failures, elapsed()).c_str());
+    print_progress("%s", progress.update(done(p), p.failures, elapsed()).c_str());
   });
   const CampaignProgress& end = campaign.progress();
-  if (ran) print_progress("%s", progress.finish(end.done, end.failures, elapsed()).c_str());
+  if (ran) print_progress("%s", progress.finish(done(end), end.failures, elapsed()).c_str());
+  if (counts_points) record.crash_points = {end.points_done, end.points};
   for (const std::string& run : end.abandoned) {
     complain(run + " was still running, and has no verdict; repeat the command to run it again");
   }
@@ -317,7 +333,7 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
       arguments.reuses_results ? test_of_inputs(options) : no_result_is_current);
   if (notes && !arguments.reuses_results) notes->clear();
   Status ran = notes ? note_campaign(arguments.out, record) : Status(notes.error());
-  if (ran) ran = run_campaign(options, arguments.report.terminal, *notes);
+  if (ran) ran = run_campaign(options, arguments.report.terminal, *notes, record);
   record.finished = !interrupted();
   if (ran) ran = note_campaign(arguments.out, record);
   if (!ran) {
@@ -373,8 +389,8 @@ Exit run_bin(const Program& program, const SimArguments& arguments,
                   : run_made_suite(program, arguments, scenario.error());
 }
 
-void add_campaign_options(CLI::App* command, const Program& program, SimArguments* arguments,
-                          const std::string& default_seeds) {
+void add_choice_of_seeds(CLI::App* command, SimArguments* arguments,
+                         const std::string& default_seeds) {
   command
       ->add_option_function<std::string>(
           all_names_of("--seeds"),
@@ -387,6 +403,10 @@ void add_campaign_options(CLI::App* command, const Program& program, SimArgument
       ->add_option("--seed-base", arguments->seed_base,
                    "first seed when --seeds is a number: a seed, random or commit")
       ->capture_default_str();
+}
+
+// Also of `crash`.
+void add_limits_of_campaign(CLI::App* command, SimArguments* arguments) {
   command->add_option("--jobs", arguments->jobs, "number of seeds that run at the same time")
       ->capture_default_str();
   command
@@ -398,13 +418,21 @@ void add_campaign_options(CLI::App* command, const Program& program, SimArgument
                       "start no more seeds after this number of seconds");
   command->add_option("--max-failures", arguments->max_failures,
                       "stop after this number of failures");
-  command->add_option(
-      "--check-determinism", arguments->determinism,
-      "percentage of seeds that also run in a second process, whose trace must be the same");
   command
       ->add_option("--out", arguments->out,
                    "output directory; the same command continues an interrupted campaign")
       ->capture_default_str();
+  command->add_option("--progress", arguments->report.terminal.progress, "auto, bar, plain or none")
+      ->check(CLI::IsMember({"auto", "bar", "plain", "none"}));
+}
+
+void add_campaign_options(CLI::App* command, const Program& program, SimArguments* arguments,
+                          const std::string& default_seeds) {
+  add_choice_of_seeds(command, arguments, default_seeds);
+  add_limits_of_campaign(command, arguments);
+  command->add_option(
+      "--check-determinism", arguments->determinism,
+      "percentage of seeds that also run in a second process, whose trace must be the same");
   if (program.systems.first().program) {
     command->add_option("--plant", arguments->plant,
                         "switch on this injected bug (needs the plants build)");
@@ -417,8 +445,6 @@ void add_campaign_options(CLI::App* command, const Program& program, SimArgument
       "--regressions", arguments->regressions,
       "folder of saved failures; each runs before the seeds, with its whole run and "
       "ten neighbours");
-  command->add_option("--progress", arguments->report.terminal.progress, "auto, bar, plain or none")
-      ->check(CLI::IsMember({"auto", "bar", "plain", "none"}));
   add_report_options(*command, arguments->report);
 }
 
@@ -441,6 +467,26 @@ void make_front_of_sim(CLI::App& command, Program& program,
                       workload_for_nodes(command.get_option("--workload")->as<std::string>()))
           ->run_callback();
     program.exit = run_bin(program, *arguments, make);
+  });
+}
+
+void make_front_of_crash(CLI::App& command, Program& program,
+                         const std::function<Result<scenarios::Scenario>()>& make_scenario) {
+  auto arguments = std::make_shared<SimArguments>();
+  arguments->seeds = kAllCrashSeeds;
+  arguments->time_budget = kCrashSecondsByDefault;
+  arguments->out = "out/crash";
+  add_limits_of_campaign(&command, arguments.get());
+  command.get_option("--jobs")->description("number of disks that are checked at the same time");
+  command.get_option("--time-budget")
+      ->description("check no more disks after this number of seconds; 0: no limit")
+      ->capture_default_str();
+  add_report_options(command, arguments->report);
+  // A crash point needs no shrinking, and has no clients that wait.
+  for (const char* const idle : {"--explain", "--waits"})
+    command.remove_option(command.get_option(idle));
+  command.callback([arguments, make_scenario, &program] {
+    program.exit = run_bin(program, *arguments, [&](const auto&) { return make_scenario(); });
   });
 }
 

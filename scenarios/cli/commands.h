@@ -50,8 +50,14 @@ void add_format_option(CLI::App& command, std::string& format);
 void make_front_of_sim(CLI::App& command, Program& program,
                        const std::function<Program::MakeScenario(CLI::App&)>& add_options);
 
+// Gives the command the options of a campaign. Its seeds are all cases of the scenario's crash
+// points.
+void make_front_of_crash(CLI::App& command, Program& program,
+                         const std::function<Result<scenarios::Scenario>()>& make_scenario);
+
 // Each adds one subcommand with its options.
 void add_sim(CLI::App& app, Program& program);
+void add_crash(CLI::App& app, Program& program);
 void add_maelstrom(CLI::App& app, Program& program);
 void add_replay(CLI::App& app, Program& program);
 void add_shrink(CLI::App& app, Program& program);

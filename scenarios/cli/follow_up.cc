@@ -71,6 +71,8 @@ void adopt_program(const FollowUp& campaign, scenarios::Scenario& saved) {
   if (!program.server) return;
   program.server->is_launched = now.server->is_launched;
   program.server->variables = now.server->variables;
+  program.server->setup = now.server->setup;
+  program.server->check = now.server->check;
 }
 
 struct Task {
@@ -88,6 +90,7 @@ std::vector<Task> find_tasks(const FollowUp& campaign, const reports::SuiteSumma
     if (folder.empty()) continue;
     Result<RunFile> run = load_run_argument(campaign.program, folder);
     if (!run || run->is_edited || cluster.first().build != build_id_for(run->scenario)) continue;
+    if (run->scenario.has_crash_points()) continue;  // its verdict has the cause already
     if (run->scenario.program && cluster.verdict == reports::SeedVerdict::kNondeterminism) continue;
     const bool is_known = cluster.status() == "known" || !summary.accepted_until(cluster).empty();
     const bool is_saved = std::ranges::any_of(summary.tracked, [&](const auto& failure) {

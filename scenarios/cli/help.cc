@@ -20,11 +20,12 @@ constexpr std::size_t kBriefColumnsMax = 80;
 
 // For other options, the value has the name of the option, or N.
 constexpr std::pair<std::string_view, const char*> kValueNames[] = {
-    {"--until", "MOMENT"},      {"--from", "MOMENT"},         {"--to", "MOMENT"},
-    {"--grep", "PATTERN"},      {"--set", "NAME=VALUE"},      {"--scenario", "PATH"},
-    {"--html", "FILE"},         {"--export-edn", "FILE"},     {"--plant", "ID"},
-    {"--plumbd", "PROGRAM"},    {"--upgrade-from", "FOLDER"}, {"--latency", "MILLISECONDS"},
-    {"--availability", "SHARE"}};
+    {"--until", "MOMENT"},       {"--from", "MOMENT"},         {"--to", "MOMENT"},
+    {"--grep", "PATTERN"},       {"--set", "NAME=VALUE"},      {"--scenario", "PATH"},
+    {"--html", "FILE"},          {"--export-edn", "FILE"},     {"--plant", "ID"},
+    {"--plumbd", "PROGRAM"},     {"--upgrade-from", "FOLDER"}, {"--latency", "MILLISECONDS"},
+    {"--availability", "SHARE"}, {"--check", "COMMAND"},       {"--setup", "COMMAND"},
+    {"--disk", "FOLDER"}};
 
 const SharedOption* shared_row_of(const CLI::Option& option) {
   const auto all = shared_options();

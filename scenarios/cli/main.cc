@@ -6,8 +6,10 @@
 #include "scenarios/cli/bin_options.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/doctor.h"
+#include "scenarios/cli/run_option.h"
 #include "scenarios/cli/server_options.h"
 #include "scenarios/cli/terminal.h"
+#include "scenarios/commands/command_system.h"
 #include "scenarios/procedures/system.h"
 #include "scenarios/programs/child.h"
 #include "scenarios/programs/program_system.h"
@@ -46,6 +48,7 @@ int main(int argc, char** argv) {
   }
   all.push_back(plumbline::programs::program_system());
   all.push_back(plumbline::servers::script_system());
+  all.push_back(plumbline::commands::command_system());
   const Systems systems("plumbline", std::move(all));
   Program program{.systems = systems, .suites = "scenarios/suites", .store_suites = store_suites};
   const auto add_full_doctor = +[](CLI::App& app, Program& self) {
@@ -56,13 +59,15 @@ int main(int argc, char** argv) {
     });
   };
   program.add_bin_options = add_bin_options;
-  program.add_server_options = add_server_options;
+  program.add_server_options = [](CLI::App& sim, const Program& self) {
+    return add_run_option(sim, add_server_options(sim, self));
+  };
   CLI::App app{"Tests the Plumbline store: simulates clusters with faults and checks the results.",
                "plumbline"};
-  for (const auto add :
-       {add_sim, add_replay, add_shrink, add_why, add_retest, add_list, add_trace, add_merge,
-        add_report, add_new, add_check, add_explain, add_real, add_maelstrom, add_plants,
-        add_model_check, add_full_doctor, add_version, add_rerun}) {
+  for (const auto add : {add_sim,    add_crash,       add_replay,      add_shrink,  add_why,
+                         add_retest, add_list,        add_trace,       add_merge,   add_report,
+                         add_new,    add_check,       add_explain,     add_real,    add_maelstrom,
+                         add_plants, add_model_check, add_full_doctor, add_version, add_rerun}) {
     add(app, program);
   }
   return run(app, program, argc, argv);

@@ -24,6 +24,7 @@ constexpr SharedOption kSharedOptions[] = {
     {"SCENARIO", "", "", kSubjectTask, "scenario files, or folders of them"},
     {"--bin", "", "PROGRAM", kSubjectTask, "a node that speaks Maelstrom's protocol"},
     {"--server", "", "SCRIPT", kSubjectTask, "the script and client of any server"},
+    {"--run", "", "COMMAND", kSubjectTask, "a test program, under seeded schedules"},
     {"--target", "", "ADDRESS,...", kSubjectTask, "servers that run already"},
     {"--launch", "", "COMMAND", kSubjectTask, nullptr},
     {"--workload", "-w", "NAME", kLoadTask, "such as register, set or list-append"},

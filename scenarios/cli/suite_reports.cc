@@ -225,6 +225,7 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   reports::add_portable_replays(campaigns, arguments.artifact, summary);
   reports::add_probe_chances(campaigns, summary);
   reports::add_stores(campaigns, summary);
+  reports::add_crash_points(campaigns, summary);
   if (!campaigns.empty()) summary.occasion = {campaigns.back().commit, campaigns.back().date};
   summary.time = reports::start_of(campaigns);
   write_run_pages(out, summary);

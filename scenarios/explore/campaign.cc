@@ -54,15 +54,36 @@ bool Campaign::is_mine(std::uint64_t number) const {
   return number < regressions || options_.shard.has(number - regressions);
 }
 
+bool Campaign::draw_crash(std::uint64_t number) {
+  if (number < options_.regressions.size()) return true;
+  const Scenario& scenario = options_.suite.front();
+  const CrashSeed seed = options_.systems->of(scenario).draw_crash(
+      scenario, options_.first_seed + number - options_.regressions.size());
+  progress_.points = seed.points;
+  // A campaign that begins at a later seed has left out the rarest points.
+  if (options_.first_seed == 1) points_drawn_ = seed.points_before;
+  if (!seed.drawn) next_ = job_count();
+  return seed.drawn.has_value();
+}
+
+void Campaign::count_points() {
+  progress_.points_done = open_points_.empty() ? points_drawn_ : open_points_.begin()->second;
+}
+
 std::optional<std::pair<std::uint64_t, SeedJob>> Campaign::next_job() {
   while (next_ < job_count()) {
     const std::uint64_t number = next_++;
+    if (options_.has_crash_points() && !draw_crash(number)) break;
     if (!is_mine(number)) continue;
     SeedJob next = job(number);
+    next.known_failures = identities_;
     const auto key = [&] {
       return reports::run_key(reports::parsed(line_head(next.request, next.plant)));
     };
-    if (have_.empty() || !have_.contains(key())) return std::pair(number, std::move(next));
+    if (have_.empty() || !have_.contains(key())) {
+      if (options_.has_crash_points()) open_points_[number] = points_drawn_;
+      return std::pair(number, std::move(next));
+    }
     ++progress_.done;
     ++progress_.skipped;
   }
@@ -84,9 +105,12 @@ std::string Campaign::line_of_dead_job(const SeedJob& job, const JobEnd& end) {
 void Campaign::record(std::string line, std::uint64_t cpu_us, ForkPool& pool) {
   if (const reports::Json json = reports::parsed(line); is_failure(json)) {
     ++progress_.failures;
-    pool.follow_up(trace_completing_job(*options_.systems,
-                                        options_.out + "/" + reports::text_in(json, "run"),
-                                        reports::count_in(json, "events")));
+    const std::string run = reports::text_in(json, "run");
+    if (options_.has_crash_points()) identities_.insert(reports::text_in(json, "identity"));
+    if (!run.empty()) {
+      pool.follow_up(trace_completing_job(*options_.systems, options_.out + "/" + run,
+                                          reports::count_in(json, "events")));
+    }
   }
   line.pop_back();  // the closing brace: what only the parent knows is added
   if (written_) written_ = results_.append(line + ",\"cpu_us\":" + std::to_string(cpu_us) + "}");
@@ -137,8 +161,11 @@ Status Campaign::run(const std::function<bool()>& interrupted,
   };
   const auto finish = [&](std::uint64_t number, const JobEnd& end) {
     record(end.has_answer() ? end.answer : line_of_dead_job(job(number), end), end.cpu_us, pool);
+    open_points_.erase(number);
+    count_points();
   };
   pool.run(source, finish, stop, [&] { tick(progress_); });
+  count_points();
   for (const std::uint64_t number : pool.abandoned()) {
     progress_.abandoned.push_back(run_name(job(number).request));
   }

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -41,6 +42,9 @@ struct CampaignOptions {
   bool guided = false;  // `count` runs of a GuidedSearch take the place of the seeds
   // Now and then gets a line about a run of a program that takes long.
   std::function<void(const std::string&)> on_slow_seed = {};
+
+  // The campaign then ends with the last case of the scenario, if that comes before `count`.
+  bool has_crash_points() const { return suite.size() == 1 && suite.front().has_crash_points(); }
 };
 
 struct CampaignProgress {
@@ -53,6 +57,10 @@ struct CampaignProgress {
   // The names of the runs that an interrupt has killed. They have no line.
   std::vector<std::string> abandoned = {};
   std::uint64_t skipped = 0;  // those of `done` that were found in results.jsonl
+  // With crash points: all of them, and those whose cases have a line as far as they are this
+  // shard's.
+  std::uint64_t points = 0;
+  std::uint64_t points_done = 0;
 };
 
 // The job of one seed of the campaign.
@@ -84,6 +92,9 @@ class Campaign {
   std::optional<std::pair<std::uint64_t, SeedJob>> next_job();
   SeedJob job(std::uint64_t number) const;
   bool is_mine(std::uint64_t number) const;
+  // False after the last case.
+  bool draw_crash(std::uint64_t number);
+  void count_points();
   std::uint64_t job_count() const {
     return options_.regressions.size() + (options_.guided ? 0 : options_.count);
   }
@@ -92,7 +103,11 @@ class Campaign {
   CampaignOptions options_;
   CampaignProgress progress_;
   std::uint64_t next_ = 0;
-  std::set<std::string> have_;  // the runs whose lines are there already
+  std::set<std::string> have_;        // the runs whose lines are there already
+  std::set<std::string> identities_;  // of the crash points that have failed so far
+  // CrashSeed::points_before of the jobs that run, and of the newest one.
+  std::map<std::uint64_t, std::uint64_t> open_points_;
+  std::uint64_t points_drawn_ = 0;
   LineFile results_;
   Status written_;  // the first error ends the campaign
 };

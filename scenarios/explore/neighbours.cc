@@ -14,6 +14,7 @@ namespace {
 constexpr std::size_t kCompanionNeighbours = 10;
 constexpr std::uint32_t kNeighboursAtOnce = 20;
 constexpr std::uint32_t kNeighboursMax = 100;
+constexpr std::uint32_t kCrashCasesMax = 10'000;
 
 // A file from before 0.4.0 has no identity, but only its verdict and property.
 bool has_failure_of(const RunOutcome& outcome, const RunFile& run) {
@@ -21,6 +22,16 @@ bool has_failure_of(const RunOutcome& outcome, const RunFile& run) {
   if (!run.identity.empty()) return identity_of(run.scenario, outcome.kind) == run.identity;
   return kind_of_death(outcome.verdict, outcome.property) ==
          kind_of_death(run.verdict, run.property);
+}
+
+// Also notes another failure in `found`.
+reports::Retest::Ending ending_of(const RunOutcome& outcome, const RunFile& run,
+                                  reports::Retest& found) {
+  using enum reports::Retest::Ending;
+  if (has_failure_of(outcome, run)) return kSameFailure;
+  if (!outcome.failed()) return outcome.verdict == name_of(RunVerdict::kPass) ? kPass : kOpen;
+  found.other_failures.insert(identity_of(run.scenario, outcome.kind));
+  return kOtherFailure;
 }
 
 // The outcomes of the first runs, as far as they have begun.
@@ -41,6 +52,31 @@ std::vector<RunFile> neighbours_of(const RunFile& run, std::uint32_t after, std:
   std::vector<RunFile> runs;
   for (std::uint32_t i = 1; i <= count; ++i) runs.push_back(neighbour_of(run, after + i));
   return runs;
+}
+
+// A fix moves the points, so all cases are checked again, until one fails in the same way.
+reports::Retest retest_crash_points(const Systems& systems, const RunFile& run,
+                                    const RetestOptions& options) {
+  reports::Retest found{.program = describe_program(*run.scenario.program)};
+  Scenario all = run.scenario;
+  std::optional<CrashSpec>& crash = all.program->server->crash;
+  crash = {.fails_calls = crash->fails_calls};
+  const std::uint64_t seeds_max = options.neighbours != 0 ? options.neighbours : kCrashCasesMax;
+  std::uint64_t seed = 0;
+  const auto source = [&]() -> std::optional<std::pair<std::uint64_t, ForkPool::Job>> {
+    const CrashSeed next = systems.of(all).draw_crash(all, seed + 1);
+    found.crash_points = {next.points_before, next.points};
+    if (!next.drawn || seed == seeds_max) return std::nullopt;
+    RunFile one = whole_of(run);
+    one.scenario.program->server->crash = next.drawn;
+    return std::pair(++seed, trial_job(systems, one));
+  };
+  const auto sink = [&](std::uint64_t, const JobEnd& end) {
+    found.neighbours.push_back(ending_of(outcome_of(end), run, found));
+  };
+  const auto stop = [&] { return options.must_stop() || found.now().part > 0; };
+  ForkPool({.jobs = std::max(1U, options.jobs)}).run(source, sink, stop, [] {});
+  return found;
 }
 
 }  // namespace
@@ -69,7 +105,7 @@ RunFile neighbour_of(const RunFile& run, std::uint32_t number) {
 }
 
 std::vector<RunFile> companions_of(const RunFile& run) {
-  if (!run.whole && !run.overrides.empty()) return {};
+  if ((!run.whole && !run.overrides.empty()) || run.scenario.has_crash_points()) return {};
   std::set<std::uint32_t> numbers;
   for (const std::uint32_t failed : run.neighbours.value_or(NeighbourCounts{}).failed) {
     if (numbers.size() < kCompanionNeighbours) numbers.insert(failed);
@@ -84,6 +120,7 @@ std::vector<RunFile> companions_of(const RunFile& run) {
 NeighbourCounts count_neighbours(const Systems& systems, const RunFile& run,
                                  const RetestOptions& options) {
   NeighbourCounts counts;
+  if (run.scenario.has_crash_points()) return counts;
   while (counts.runs < kNeighboursMax && !options.must_stop() &&
          !reports::proves_fix({counts.failed.size(), counts.runs}, counts.runs)) {
     const std::vector<RunFile> runs = neighbours_of(run, counts.runs, kNeighboursAtOnce);
@@ -96,7 +133,7 @@ NeighbourCounts count_neighbours(const Systems& systems, const RunFile& run,
 }
 
 reports::Retest retest(const Systems& systems, const RunFile& run, const RetestOptions& options) {
-  using Ending = reports::Retest::Ending;
+  if (run.scenario.has_crash_points()) return retest_crash_points(systems, run, options);
   reports::Retest found;
   if (run.neighbours) found.saved = {run.neighbours->failed.size(), run.neighbours->runs};
   if (run.scenario.program) found.program = describe_program(*run.scenario.program);
@@ -108,17 +145,8 @@ reports::Retest retest(const Systems& systems, const RunFile& run, const RetestO
       options.neighbours != 0 ? options.neighbours : std::max(counted, kNeighboursAtOnce);
   for (RunFile& neighbour : neighbours_of(run, 0, wanted)) runs.push_back(std::move(neighbour));
   const std::vector<RunOutcome> outcomes = outcomes_of(systems, runs, options);
-  for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    const RunOutcome& outcome = outcomes[i];
-    Ending ending = outcome.verdict == name_of(RunVerdict::kPass) ? Ending::kPass : Ending::kOpen;
-    if (has_failure_of(outcome, run)) {
-      ending = Ending::kSameFailure;
-    } else if (outcome.failed()) {
-      ending = Ending::kOtherFailure;
-      found.other_failures.insert(identity_of(run.scenario, outcome.kind));
-    }
-    (i < own ? found.own : found.neighbours).push_back(ending);
-  }
+  for (std::size_t i = 0; i < outcomes.size(); ++i)
+    (i < own ? found.own : found.neighbours).push_back(ending_of(outcomes[i], run, found));
   return found;
 }
 

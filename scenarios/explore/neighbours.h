@@ -35,7 +35,8 @@ struct RetestOptions {
 NeighbourCounts count_neighbours(const Systems& systems, const RunFile& run,
                                  const RetestOptions& options);
 
-// Runs the file, the whole run and the neighbours with this build.
+// Runs the file, the whole run and the neighbours with this build. For a crash point, the
+// neighbours are all cases of the program as it is now, up to 10,000.
 reports::Retest retest(const Systems& systems, const RunFile& run, const RetestOptions& options);
 
 }  // namespace plumbline::scenarios

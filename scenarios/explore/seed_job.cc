@@ -87,8 +87,21 @@ void check_determinism(const std::string& run_json, const Scenario& scenario, Ru
 // cannot show that no seed fails there.
 std::string compare_with_linux(RunFile file, const std::string& run_json) {
   file.scenario.disk.file_system.reset();
-  const Rerun usual = save_run(file, run_json) ? rerun_in_new_process(run_json, "")
-                                               : Rerun{.error = "could not be saved"};
+  const auto rerun = [&] {
+    return save_run(file, run_json) ? rerun_in_new_process(run_json, "")
+                                    : Rerun{.error = "could not be saved"};
+  };
+  std::optional<CrashSpec>& crash = file.scenario.program->server->crash;
+  if (crash && crash->points.size() > 1) return "this failure may need --file-system posix";
+  // Other rules give a point other disks. A disk beyond the last one has no verdict.
+  for (std::int64_t disk = 0; crash && !crash->points.empty(); ++disk) {
+    crash->points.front().disk = disk;
+    const Rerun usual = rerun();
+    if (usual.ran && usual.verdict == name_of(RunVerdict::kIndeterminate))
+      return "this failure needs --file-system posix: what ext4 and XFS leave at its point passed";
+    if (usual.verdict != name_of(RunVerdict::kPass)) break;
+  }
+  const Rerun usual = rerun();
   if (!usual.ran)
     return "this failure may need --file-system posix: the run without it " + usual.error;
   const char* const result = usual.verdict == name_of(RunVerdict::kPass) ? "passed"
@@ -127,9 +140,14 @@ LastWords SeedJob::last_words() const {
 }
 
 RunRequest draw_request(const Systems& systems, const Scenario& scenario, std::uint64_t seed) {
-  KeyedRandom random(seed);
+  // All crash points belong to one run, so there the seed chooses only the case.
+  KeyedRandom random(scenario.has_crash_points() ? 1 : seed);
   const System& system = systems.of(scenario);
   Scenario drawn = draw_by_its_rules(scenario, random);
+  if (scenario.has_crash_points() && !scenario.program->server->crash->is_drawn()) {
+    if (const CrashSeed one = system.draw_crash(scenario, seed); one.drawn)
+      drawn.program->server->crash = one.drawn;
+  }
   if (scenario.swarm) add_variety(drawn, system, scenario.swarm->variety_ppm.value_or(0), random);
   if (scenario.swarm && system.keep_contract) system.keep_contract(drawn);
   if (scenario.swarm && scenario.program) add_preemption(scenario, seed, drawn);
@@ -178,21 +196,24 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
   RunFile file = run_file(job.request, job.plant);
   file.replay = job.replay_command();
   // No tripwire guards a program, so its failures count only if they repeat.
-  const bool must_repeat = file.scenario.program && !kind_of_failure(result).empty();
-  if ((job.check_determinism || must_repeat) && !result.is_interrupted) {
+  const std::string identity = identity_of(file.scenario, kind_of_failure(result));
+  const bool is_known = !identity.empty() && job.known_failures.contains(identity);
+  const bool must_repeat = file.scenario.program && !identity.empty();
+  if ((job.check_determinism || must_repeat) && !result.is_interrupted && !is_known) {
     std::error_code ignored;
     std::filesystem::create_directories(directory, ignored);
     // The directory may have this seed's failure from before a fix, which `retest` still needs.
     const std::string again = (directory / "again.json").string();
     if (save_run(file, again)) check_determinism(again, file.scenario, result);
-    if (must_repeat && file.scenario.disk.file_system == FileSystem::kPosix &&
+    if (must_repeat && file.scenario.has_server() &&
+        file.scenario.disk.file_system == FileSystem::kPosix &&
         result.verdict != RunVerdict::kNondeterminism)
       result.cautions.push_back(compare_with_linux(file, again));
     std::filesystem::remove(again, ignored);
     std::filesystem::remove(directory, ignored);  // only if it is empty
   }
-  const bool failed = result.verdict != RunVerdict::kPass;
-  if (failed) {
+  const bool has_files = result.verdict != RunVerdict::kPass && !is_known;
+  if (has_files) {
     const Status written = write_run_directory(directory.string(), file, result, run.cluster());
     if (!written) {
       result.verdict = RunVerdict::kInfrastructure;
@@ -203,7 +224,7 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
   return to_json(ResultLine{.request = job.request,
                             .result = result,
                             .plant = job.plant,
-                            .run = failed ? job.run_directory() : std::string(),
+                            .run = has_files ? job.run_directory() : std::string(),
                             .replay = job.replay_command()});
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "scenarios/explore/crashes/recording.h"
@@ -16,6 +17,8 @@ struct SeedJob {
   std::string out;                    // output directory; failures leave a run directory below it
   std::string program = "plumbline";  // in the command that replays it
   bool check_determinism = false;
+  // A failure with one of these identities gets only its line, and no second run and no files.
+  std::set<std::string> known_failures = {};
 
   std::string run_directory() const;  // relative to `out`
   std::string replay_command() const;

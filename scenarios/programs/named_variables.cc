@@ -35,14 +35,26 @@ void move_named(const std::filesystem::path& file, std::vector<std::string>& fro
   });
 }
 
-}  // namespace
-
-bool add_named_variables(scenarios::ProgramSpec& program, const real::Inputs& inputs) {
+std::vector<std::string> variables_to_pass(const scenarios::ProgramSpec& program) {
   std::vector<std::string> others = real::variables_of_shell();
   std::erase_if(others, [&](const std::string& one) {
     return is_kept_from_node(real::name_of_variable(one)) ||
            (!program.follows_shell && real::is_recordable(one));
   });
+  return others;
+}
+
+void add_variables(scenarios::ProgramSpec& program, const std::vector<std::string>& named) {
+  for (const std::string& one : named) {
+    auto& list = real::is_recordable(one) ? program.variables : program.unrecorded_variables;
+    list = real::overridden(list, {one});
+  }
+}
+
+}  // namespace
+
+bool add_named_variables(scenarios::ProgramSpec& program, const real::Inputs& inputs) {
+  std::vector<std::string> others = variables_to_pass(program);
   std::vector<std::string> named;
   for (const auto& [name, hash] : inputs) {
     const bool is_own = !name.starts_with('/') || std::ranges::count(program.command, name) > 0;
@@ -50,11 +62,16 @@ bool add_named_variables(scenarios::ProgramSpec& program, const real::Inputs& in
       move_named(std::filesystem::path(program.folder) / name, others, named);
   }
   const scenarios::ProgramSpec before = program;
-  for (const std::string& one : named) {
-    auto& list = real::is_recordable(one) ? program.variables : program.unrecorded_variables;
-    list = real::overridden(list, {one});
-  }
+  add_variables(program, named);
   return program != before;
+}
+
+void add_variables_named_in(scenarios::ProgramSpec& program, const std::string& line) {
+  const std::set<std::string> words = real::words_in(line, "_");
+  std::vector<std::string> named = variables_to_pass(program);
+  std::erase_if(named,
+                [&](const auto& one) { return !words.contains(real::name_of_variable(one)); });
+  add_variables(program, named);
 }
 
 }  // namespace plumbline::programs

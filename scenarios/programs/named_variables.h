@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string>
+
 #include "real/inputs/inputs.h"
 #include "scenarios/spec/scenario.h"
 
@@ -9,5 +11,7 @@ namespace plumbline::programs {
 // `inputs` that lie in its checkout or that its command names. A replay takes only those that no
 // file records. Returns whether that has changed the program.
 bool add_named_variables(scenarios::ProgramSpec& program, const real::Inputs& inputs);
+// The same for those that a line for the shell names.
+void add_variables_named_in(scenarios::ProgramSpec& program, const std::string& line);
 
 }  // namespace plumbline::programs

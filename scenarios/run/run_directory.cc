@@ -12,6 +12,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
+#include "scenarios/run/disk_files.h"
 #include "scenarios/run/fault_text.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/run/run_inputs.h"
@@ -342,19 +343,7 @@ Status write_run_directory(const std::string& directory, const RunFile& file,
 Status write_node_files(const std::string& directory, const SimCluster& cluster) {
   for (const NodeId node : cluster.nodes()) {
     const auto top = std::filesystem::path(directory) / "nodes" / cluster.simulation().name(node);
-    std::error_code ignored;
-    std::filesystem::create_directories(top.parent_path(), ignored);
-    if (!std::filesystem::create_directory(top, ignored))
-      return Error{Errc::kIo, "cannot create " + top.string() + "; name a new directory"};
-    for (const auto& [path, name] : cluster.simulation().disk(node).names()) {
-      if (name.is_directory()) {
-        std::filesystem::create_directory(top / path, ignored);
-        continue;
-      }
-      std::string bytes(name.file->size(), '\0');
-      name.file->read(0, bytes);
-      if (Status written = write_text(top / path, bytes); !written) return written;
-    }
+    if (Status written = write_disk(cluster.simulation().disk(node), top); !written) return written;
   }
   return write_further_files(directory, cluster);
 }

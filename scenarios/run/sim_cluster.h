@@ -96,6 +96,8 @@ class SimCluster : public Cluster {
   virtual void revise_verdict(RunResult& /*result*/) const {}
   // Further files for the directory of the run, by their paths in it.
   virtual std::map<std::string, std::string> further_files() const { return {}; }
+  // With crash points: the disk as the crash has left it, before any recovery.
+  virtual const sim::DiskState* crashed_disk() const { return nullptr; }
   // The run continues under another seed.
   virtual void note_future() {}
   // One line about a node that is up.

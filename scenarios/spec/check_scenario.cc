@@ -282,7 +282,8 @@ std::string problem_of(const Scenario& scenario) {
   if (problem.empty()) problem = check_cluster(scenario.cluster);
   if (problem.empty()) problem = check_quiet(scenario);
   if (problem.empty()) problem = check_patience(scenario);
-  if (problem.empty()) problem = check_workloads(scenario.workloads);
+  if (problem.empty() && scenario.system != kCommandSystem)
+    problem = check_workloads(scenario.workloads);
   if (problem.empty() && scenario.swarm) problem = check_swarm(*scenario.swarm, scenario.mode);
   if (problem.empty()) problem = check_server(scenario);
   if (problem.empty()) problem = check_faults(scenario);

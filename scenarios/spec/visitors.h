@@ -109,8 +109,11 @@ class Reader {
 class Writer {
  public:
   template <class T>
-  void operator()(const char* name, T&& member, const About&) {
+  void operator()(const char* name, T&& member, const About& about) {
     Json json = write(member);
+    if constexpr (std::is_same_v<std::remove_cvref_t<T>, std::vector<WorkloadSpec>>) {
+      if (json.is_null() && about.required) json = Json::array();
+    }
     if (!json.is_null()) object_[name] = std::move(json);
   }
   template <Described T>

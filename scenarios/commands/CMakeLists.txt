@@ -1,0 +1,1 @@
+plumbline_room(scenarios_commands DEPS scenarios_crash_points scenarios_servers)

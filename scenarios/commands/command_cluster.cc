@@ -1,0 +1,189 @@
+#include "scenarios/commands/command_cluster.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "reports/text.h"
+#include "scenarios/nemesis/nemesis.h"
+#include "scenarios/programs/failures/failure.h"
+#include "sim/simulated_code.h"
+
+namespace plumbline::commands {
+namespace {
+
+using scenarios::RunResult;
+using scenarios::RunVerdict;
+
+// A program may retry a failed call for ever.
+constexpr Duration kRetriesMax = seconds(30);
+
+sim::Options options_of(const scenarios::Scenario& scenario, const PreparedCommand& command,
+                        sim::Options given) {
+  if (!scenario.has_crash_points()) return given;
+  sim::Options options =
+      command.options_for(scenario.program->server->crash->fails_calls ? "work" : "check");
+  options.trace = given.trace;
+  return options;
+}
+
+std::string last_line_of(const std::string& log) {
+  std::vector<std::string_view> lines = reports::lines_of(log);
+  std::erase(lines, "");
+  return lines.empty() ? "" : ": " + reports::shortened(lines.back(), 120);
+}
+
+}  // namespace
+
+CommandCluster::CommandCluster(const scenarios::System& system, const scenarios::Scenario& scenario,
+                               sim::Options options, std::shared_ptr<PreparedCommand> command)
+    : SimCluster(system, scenario, options_of(scenario, *command, std::move(options))),
+      command_(std::move(command)) {
+  recorder().umpire() = nullptr;
+}
+
+// The host uses members of this class, which end before the simulation does.
+CommandCluster::~CommandCluster() {
+  simulation().set_after_event({});
+  host_.reset();
+}
+
+bool CommandCluster::take_over_phases(scenarios::Nemesis& nemesis,
+                                      const std::function<void()>& end_faults) {
+  nemesis_ = &nemesis;
+  end_faults_ = end_faults;
+  return true;
+}
+
+bool CommandCluster::can(scenarios::FaultKind kind) const {
+  return kind == scenarios::FaultKind::kPreempt && !scenario().has_crash_points();
+}
+
+void CommandCluster::start_everything() {
+  host_.emplace(simulation(), command_->hosts());
+  nemesis_->arm();
+  if (!scenario().has_crash_points())
+    return host_->begin(command_->work(), std::bind_front(&CommandCluster::end_with, this));
+  if (!crash().is_drawn()) return give_up("the work has fewer cases than the number of this seed");
+  crash().failing_call ? fail_call() : check_power_loss();
+}
+
+void CommandCluster::check_power_loss() {
+  const std::vector<scenarios::CrashPoint>& points = crash().points;
+  log_ =
+      points.size() == 1 ? command_->calls_of_work() : command_->calls_of_recovery(points.front());
+  if (log_) crashed_ = crash::crash_at(*log_, points.back());
+  if (!crashed_) return give_up("the program no longer has this crash point, or does not repeat");
+  Errand check = command_->check(crashed_->disk, log_->points()[points.back().calls].acks);
+  printed_ = *check.printed;
+  host_->begin(std::move(check), std::bind_front(&CommandCluster::end_with, this));
+}
+
+void CommandCluster::fail_call() {
+  const crash::CallLog& recorded = *command_->calls_of_work();
+  if (*crash().failing_call >= std::ssize(recorded.calls()))
+    return give_up("the work no longer makes this call");
+  Errand work = command_->work();
+  work.failure = {static_cast<sim::CallFailure::Kind>(crash().failure.value_or(0)),
+                  recorded.calls()[*crash().failing_call].number};
+  work.limit = std::min(work.limit, (recorded.points().back().at - TrueTime{}) + kRetriesMax);
+  log_ = std::make_shared<crash::CallLog>();
+  work.before_call = [this](const sim::FileCall& call, const sim::Simulation&,
+                            std::uint64_t printed) {
+    return log_->note_call(call, simulation().disk(kHostNode), now(), printed);
+  };
+  host_->begin(std::move(work), [this](Outcome outcome) {
+    log_->note_end(*outcome.disk, outcome.ended, outcome.output.size());
+    printed_ = outcome.output;
+    // The supervisor has ended, so nothing can be checked.
+    if (outcome.stopped && !outcome.is_over_time) return end_with(std::move(outcome));
+    if (*crash().failing_call >= std::ssize(log_->calls()))
+      return give_up("the work does not repeat");
+    check_failed_call(outcome, /*loses_power=*/false);
+  });
+}
+
+void CommandCluster::check_failed_call(const Outcome& work, bool loses_power) {
+  const std::vector<sim::CrashCase> cases = sim::list_crash_cases(*work.disk);
+  has_lost_power_ = loses_power;
+  crashed_ = crash::crash_copy(*work.disk, loses_power ? cases.back() : cases.front());
+  const bool is_last = loses_power || cases.size() == 1;
+  host_->begin(command_->check(crashed_->disk, work.output), [this, work, is_last](Outcome check) {
+    if (is_last || !check.has_succeeded()) return end_with(std::move(check));
+    check_failed_call(work, /*loses_power=*/true);
+  });
+}
+
+void CommandCluster::end_with(Outcome outcome) {
+  last_ = std::move(outcome);
+  end_faults_();
+}
+
+void CommandCluster::give_up(std::string reason) {
+  untested_ = std::move(reason);
+  end_faults_();
+}
+
+void CommandCluster::add_to(RunResult& result) const {
+  const sim::OutsideScope outside;
+  real::Inputs all = host_ && host_->hosts() != nullptr ? host_->hosts()->inputs() : real::Inputs();
+  all.insert(command_->inputs().begin(), command_->inputs().end());
+  result.inputs = real::named_from(scenario().program->folder, all);
+  result.has_all_inputs = true;
+  if (host_ && host_->hosts() != nullptr) result.logs = host_->hosts()->outputs();
+}
+
+void CommandCluster::revise_verdict(RunResult& result) const {
+  if (!last_) {
+    return programs::replace_verdict(
+        result, RunVerdict::kIndeterminate, "vacuous",
+        untested_.empty() ? "the run reached the limit of events; shorten it" : untested_);
+  }
+  programs::replace_verdict(result, RunVerdict::kPass, "", "");
+  if (last_->has_succeeded()) return;
+  const bool is_judged = crashed_ && (last_->end || last_->stopped->kind == "hang");
+  is_judged ? judge_check(result) : judge_test(result);
+}
+
+void CommandCluster::judge_test(RunResult& result) const {
+  const programs::Stopped stopped =
+      last_->end ? programs::Stopped{"exit", last_->end->text()} : *last_->stopped;
+  programs::judge_failure(programs::failure_of("the command", stopped, last_->log), result);
+  result.failed_node = scenarios::name_of(kHostNode);
+}
+
+void CommandCluster::judge_check(RunResult& result) const {
+  const crash::Finding found = explain();
+  crash_json_ = found.json;
+  const programs::Failure failure{
+      RunVerdict::kViolation, crash().fails_calls ? "error-handling" : "crash-consistency",
+      "the check fails " + found.sentence + " The check ends with " + last_->ending() +
+          last_line_of(last_->log),
+      scenarios::name_of(kHostNode), programs::last_lines_of(last_->log)};
+  programs::judge_failure(failure, result);
+  result.cause = found.cause;
+}
+
+crash::Finding CommandCluster::explain() const {
+  const std::string& folder = command_->hosts().folder;
+  if (crash().failing_call) {
+    return crash::explain_failed_call(
+        *log_, *crash().failing_call,
+        static_cast<sim::CallFailure::Kind>(crash().failure.value_or(0)), has_lost_power_, folder);
+  }
+  const auto is_wrong = [this](const sim::DiskState& disk, std::uint64_t acks) {
+    return !command_->run(command_->check(disk, acks)).has_succeeded();
+  };
+  const std::size_t point = crash().points.back().calls;
+  return crash::explain_power_loss(*log_, point,
+                                   crash::find_cause(*log_, point, *crashed_, is_wrong),
+                                   /*is_recovery=*/crash().points.size() > 1, folder);
+}
+
+std::map<std::string, std::string> CommandCluster::further_files() const {
+  std::map<std::string, std::string> files = {{"nodes/n1.log", last_ ? last_->log : ""}};
+  if (crashed_) files["printed.txt"] = printed_;
+  if (!crash_json_.empty()) files[crash::kCrashFile] = crash_json_;
+  return files;
+}
+
+}  // namespace plumbline::commands

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "scenarios/commands/command_host.h"
+#include "scenarios/commands/prepared_command.h"
+#include "scenarios/crash_points/finding.h"
+#include "scenarios/run/sim_cluster.h"
+
+namespace plumbline::commands {
+
+// One run of a plain command, on one host and without clients. It is one of three:
+// - Without crash points, the command runs, and its exit status is the verdict.
+// - For a loss of power, only the check runs, on a disk that comes from the recorded work.
+// - For a failing call, the work runs with that failure. The check then runs after a restart, and
+//   after a loss of all that is unsynced.
+class CommandCluster final : public scenarios::SimCluster {
+ public:
+  CommandCluster(const scenarios::System& system, const scenarios::Scenario& scenario,
+                 sim::Options options, std::shared_ptr<PreparedCommand> command);
+  ~CommandCluster() override;
+
+  void start_everything() override;
+  bool take_over_phases(scenarios::Nemesis& nemesis,
+                        const std::function<void()>& end_faults) override;
+  bool can(scenarios::FaultKind kind) const override;
+  bool has_recovered(const std::set<NodeId>& /*outside*/) const override { return true; }
+  checker::CheckResult check_history(const checker::CheckOptions& /*options*/) const override {
+    return {};
+  }
+  void add_to(scenarios::RunResult& result) const override;
+  void revise_verdict(scenarios::RunResult& result) const override;
+  std::map<std::string, std::string> further_files() const override;
+  const sim::DiskState* crashed_disk() const override {
+    return crashed_ ? &crashed_->disk : nullptr;
+  }
+
+ private:
+  const scenarios::CrashSpec& crash() const { return *scenario().program->server->crash; }
+  std::unique_ptr<Node> make_node(World& world) override { return host_->boot(world); }
+
+  void check_power_loss();
+  void fail_call();
+  void check_failed_call(const Outcome& work, bool loses_power);
+  void end_with(Outcome outcome);
+  void give_up(std::string reason);
+  void judge_test(scenarios::RunResult& result) const;
+  void judge_check(scenarios::RunResult& result) const;
+  crash::Finding explain() const;
+
+  const std::shared_ptr<PreparedCommand> command_;
+  std::optional<CommandHost> host_;
+  scenarios::Nemesis* nemesis_ = nullptr;
+  std::function<void()> end_faults_;
+  std::shared_ptr<crash::CallLog> log_;  // of the work or the recovery that was hit
+  std::optional<crash::CrashedDisk> crashed_;
+  bool has_lost_power_ = false;  // after a failed call
+  std::string printed_;
+  std::optional<Outcome> last_;
+  std::string untested_;  // why the case does not exist
+  mutable std::string crash_json_;
+};
+
+}  // namespace plumbline::commands

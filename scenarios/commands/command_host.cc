@@ -1,0 +1,152 @@
+#include "scenarios/commands/command_host.h"
+
+#include <fmt/format.h>
+#include <sys/wait.h>
+
+#include <utility>
+
+#include "nodes/world/log.h"
+#include "real/harness/hosts/host_folders.h"
+#include "sim/hosts/trial_boot.h"
+#include "sim/vitals.h"
+
+namespace plumbline::commands {
+namespace {
+
+constexpr trace::Kind kBegins{"command.begins", "the {a:name} begins"};
+constexpr trace::Kind kEnds{"command.ends", "the {a:name} ends with {b:name}"};
+
+constexpr std::size_t kOutputBytesMax = 64 << 20;
+constexpr std::size_t kLogBytesMax = 1 << 20;
+constexpr const char* kPrintedFile = "/printed";
+
+void add_printed(sim::DiskState& disk, const std::string& text) {
+  disk.wipe("tmp/");
+  const std::shared_ptr<sim::Inode> file = *disk.create(std::string("tmp") + kPrintedFile);
+  file->write(0, text);
+  file->finish_sync(file->begin_sync());
+  disk.sync_all_names();
+}
+
+}  // namespace
+
+std::string Outcome::ending() const {
+  if (end) return end->text();
+  return stopped ? (stopped->kind == "hang" ? "a hang: " : "") + stopped->text : "no end";
+}
+
+CommandHost::CommandHost(sim::Simulation& simulation, hosts::Options options)
+    : simulation_(simulation), hosts_(Errc::kUnsupported) {
+  if (sim::vitals != nullptr) {
+    sim::vitals->waits_for_children = true;
+    sim::vitals->event_time_max = seconds(120);  // the supervisor finds hangs sooner
+  }
+  options.on_stop = [this](NodeId, const std::string& kind, const std::string& text) {
+    finish(programs::Stopped{kind, text});
+  };
+  options.planned_failure = [this](NodeId) { return errand_.failure; };
+  options.before_file_call = [this](NodeId, const sim::FileCall& call) {
+    if (errand_.before_call && !errand_.before_call(call, simulation_, outcome_.output.size()))
+      finish();
+  };
+  hosts_ = hosts::Hosts::open(simulation, std::move(options));
+}
+
+CommandHost::~CommandHost() {
+  on_end_ = {};
+  errand_.before_call = {};
+  if (process_) simulation_.kill(kHostNode);
+}
+
+std::unique_ptr<Node> CommandHost::boot(World& world) {
+  std::unique_ptr<hosts::Host> host = (*hosts_)->boot(world);
+  const std::string temporary = harness::host_tmpdir(kHostNode);
+  hosts::Launch launch{
+      .command = {"/bin/sh", "-c", errand_.line},
+      .environment = {"DATA=" + harness::host_data(kHostNode), "TMPDIR=" + temporary},
+      .name = errand_.name,
+      .on_output = [this, &world](std::string_view bytes) { take_output(world, bytes, true); },
+      .on_log = [this, &world](std::string_view bytes) { take_output(world, bytes, false); },
+      .on_end = [this] { finish(); }};
+  if (errand_.printed) {
+    launch.command.back().insert(0, "exec <\"$PRINTED\"; ");
+    launch.environment.push_back("PRINTED=" + temporary + kPrintedFile);
+  }
+  process_ = host->launch(std::move(launch));
+  process_->close_input();
+  return host;
+}
+
+void CommandHost::begin(Errand errand, std::function<void(Outcome)> on_end) {
+  errand_ = std::move(errand);
+  on_end_ = std::move(on_end);
+  outcome_ = {};
+  limit_ = simulation_.schedule(simulation_.now() + errand_.limit, [this] {
+    outcome_.is_over_time = true;
+    finish(programs::Stopped{
+        "hang",
+        fmt::format("it has not ended after {} simulated seconds; if it needs more, raise --time",
+                    errand_.limit.ns / seconds(1).ns)});
+  });
+  if (!hosts_) {
+    const programs::MachineNeed& machine = hosts::probe_hosts();
+    return finish(
+        programs::Stopped{"cannot-start", machine.is_met ? hosts_.error().detail : machine.remedy});
+  }
+  sim::DiskState disk = errand_.disk ? errand_.disk->copy() : sim::DiskState();
+  if (errand_.printed) add_printed(disk, *errand_.printed);
+  disk.set_serial(simulation_.disk(kHostNode).serial());
+  simulation_.power_loss(kHostNode);
+  simulation_.swap_disk(kHostNode, disk);
+  simulation_.step_wall_clock(kHostNode, errand_.clock_ahead);
+  simulation_.tell(kBegins, simulation_.trace().name(errand_.name));
+  simulation_.start(kHostNode);
+}
+
+void CommandHost::take_output(World& world, std::string_view bytes, bool is_stdout) {
+  if (is_stdout) outcome_.output += bytes;
+  if (outcome_.output.size() > kOutputBytesMax)
+    finish(programs::Stopped{"hang", "it has printed more than 64 MiB; let it print less"});
+  std::string& log = outcome_.log;
+  if (log.size() > 2 * kLogBytesMax) log.erase(0, log.size() - kLogBytesMax);
+  log += bytes;
+  unfinished_line_ += bytes;
+  if (const std::size_t end = unfinished_line_.rfind('\n'); end != std::string::npos) {
+    log_text(world, std::string_view(unfinished_line_).substr(0, end));
+    unfinished_line_.erase(0, end + 1);
+  }
+}
+
+void CommandHost::finish(std::optional<programs::Stopped> stopped) {
+  if (!on_end_) return;
+  outcome_.stopped = std::move(stopped);
+  if (const std::optional<int> status = process_ ? process_->status() : std::nullopt) {
+    outcome_.end = {WIFSIGNALED(*status),
+                    WIFEXITED(*status) ? WEXITSTATUS(*status) : WTERMSIG(*status)};
+  }
+  simulation_.cancel(limit_);
+  simulation_.schedule(simulation_.now(), [this, on_end = std::exchange(on_end_, {})] {
+    simulation_.kill(kHostNode);  // which reports the last changes of mappings
+    process_.reset();
+    unfinished_line_.clear();
+    simulation_.tell(kEnds, simulation_.trace().name(errand_.name),
+                     simulation_.trace().name(outcome_.end ? outcome_.end->text() : "no status"));
+    outcome_.ended = simulation_.now();
+    outcome_.disk = std::make_shared<sim::DiskState>(simulation_.disk(kHostNode).copy());
+    on_end(std::move(outcome_));
+  });
+}
+
+Outcome run_errand(sim::Options simulated, hosts::Options options, Errand errand,
+                   real::Inputs* inputs) {
+  sim::Simulation simulation(std::move(simulated));
+  CommandHost host(simulation, std::move(options));
+  simulation.add_node(kHostNode, "n1", [&](World& world) { return host.boot(world); });
+  std::optional<Outcome> outcome;
+  host.begin(std::move(errand), [&](Outcome ended) { outcome = std::move(ended); });
+  simulation.run_until([&] { return outcome.has_value(); });
+  if (inputs != nullptr && host.hosts() != nullptr) inputs->merge(host.hosts()->inputs());
+  return outcome.value_or(Outcome{.stopped = {{"hang", "it has made too many calls"}}});
+}
+
+}  // namespace plumbline::commands

@@ -1,0 +1,187 @@
+#include "scenarios/commands/prepared_command.h"
+
+#include <algorithm>
+#include <sstream>
+
+#include "nodes/base/hash.h"
+#include "real/inputs/variables.h"
+#include "scenarios/programs/failures/failure.h"
+#include "scenarios/programs/settle.h"
+#include "scenarios/run/sim_run.h"
+#include "scenarios/servers/variables.h"
+#include "sim/journal.h"
+
+namespace plumbline::commands {
+namespace {
+
+// For copies of the disk; each page or name takes from 150 bytes to 5 KiB.
+constexpr std::uint64_t kPagesOfWork = 200'000;
+constexpr std::uint64_t kPagesOfRecovery = 20'000;
+constexpr std::size_t kCallsMax = 1'000'000;
+constexpr std::uint64_t kDiskBytes = std::uint64_t{1} << 30;
+// The trial of a test program only has to load its files.
+constexpr Duration kTrialOfTest = seconds(1);
+
+Error refuse(const std::string& what, const Outcome& outcome, const std::string& advice) {
+  std::string text = what + ", with " + outcome.ending();
+  if (outcome.end && !advice.empty()) text += "; " + advice;
+  if (outcome.stopped && outcome.stopped->kind != "hang")
+    text = "cannot run: " + outcome.stopped->text;
+  if (outcome.log.find("\r") != std::string::npos)
+    text += "\nif a script has Windows line ends, convert it with dos2unix";
+  const std::string output = programs::last_lines_of(outcome.log);
+  if (!output.empty()) text += "\nits last output:\n" + output.substr(0, output.size() - 1);
+  return {Errc::kInvalid, text};
+}
+
+}  // namespace
+
+PreparedCommand::PreparedCommand(const scenarios::Scenario& scenario)
+    : scenario_(scenario), spec_(*scenario_.program->server) {
+  const scenarios::ProgramSpec& program = *scenario_.program;
+  hosts_ = {.servers = 1,
+            .folder = program.shown_as.empty() ? program.folder : program.shown_as,
+            .environment = servers::variables_of_runtimes(program),
+            .view = real::view_of(program.folder, program.shown_as)};
+  for (const std::string& one : hosts_.environment) {
+    if (real::name_of_variable(one) != "HOST_FOLDERS") continue;
+    std::istringstream words(one.substr(one.find('=') + 1));
+    for (std::string word; words >> word;) hosts_.host_folders.push_back(word);
+  }
+  inputs_ = programs::settings_of(program);
+}
+
+sim::Options PreparedCommand::options_for(const std::string& errand) const {
+  scenarios::Scenario plain;
+  plain.clock = {0, 0};
+  plain.disk.file_system = scenario_.disk.file_system;
+  sim::Options options = scenarios::sim_options({.scenario = plain, .seed = hash_name(errand)});
+  options.disk.capacity_bytes = kDiskBytes;
+  options.trace.keep = sim::TraceMemory::Keep::kNothing;
+  return options;
+}
+
+Outcome PreparedCommand::run(Errand errand, real::Inputs* inputs) const {
+  const sim::Options options = options_for(errand.name);
+  return run_errand(options, hosts_, std::move(errand), inputs);
+}
+
+Errand PreparedCommand::work() const {
+  return {"work", scenario_.program->command.front(), setup_.disk,
+          milliseconds(scenario_.duration_ms), setup_.ended - TrueTime{}};
+}
+
+Errand PreparedCommand::check(const sim::DiskState& disk, std::string printed) const {
+  // A recovery may come before this check, and the clock must not go back after it either.
+  const Duration before = (setup_.ended - TrueTime{}) + (work_.ended - TrueTime{}) + seconds(10);
+  return {"check",
+          spec_.check,
+          std::make_shared<sim::DiskState>(disk.copy()),
+          milliseconds(scenario_.duration_ms),
+          before,
+          std::move(printed)};
+}
+
+Errand PreparedCommand::check(const sim::DiskState& disk, std::uint64_t acks) const {
+  return check(disk, work_.output.substr(0, acks));
+}
+
+// Programs write beside their sources, so the current folder is on the disk too, if Linux allows.
+Status PreparedCommand::run_setup() {
+  const Errand setup{"setup", spec_.setup, nullptr, milliseconds(scenario_.duration_ms)};
+  hosts_.host_folders.push_back(hosts_.folder);
+  setup_ = run(setup, &inputs_);
+  if (setup_.stopped && setup_.stopped->kind == "cannot-start") {
+    hosts_.host_folders.pop_back();
+    setup_ = run(setup, &inputs_);
+  }
+  if (!setup_.has_succeeded()) return refuse("the setup fails", setup_, "");
+  auto durable = std::make_shared<sim::DiskState>(setup_.disk->copy());
+  durable->journal()->write_back(*durable, /*is_everything=*/true);
+  setup_.disk = std::move(durable);
+  return {};
+}
+
+Outcome PreparedCommand::record(Errand errand, crash::CallLog& log,
+                                std::optional<std::uint64_t> acks, real::Inputs* inputs) const {
+  errand.before_call = [&](const sim::FileCall& call, const sim::Simulation& simulation,
+                           std::uint64_t printed) {
+    return log.note_call(call, simulation.disk(kHostNode), simulation.now(),
+                         acks.value_or(printed)) &&
+           log.calls().size() <= kCallsMax;
+  };
+  Outcome outcome = run(std::move(errand), inputs);
+  if (outcome.disk)
+    log.note_end(*outcome.disk, outcome.ended, acks.value_or(outcome.output.size()));
+  return outcome;
+}
+
+Status PreparedCommand::record_work() {
+  const auto run_work = [this](crash::CallLog& log) {
+    const bool is_first = log.points().empty();
+    Outcome outcome = record(work(), log, std::nullopt, is_first ? &inputs_ : nullptr);
+    if (is_first) work_ = std::move(outcome);
+  };
+  log_ = std::make_shared<crash::CallLog>(run_work, kPagesOfWork);
+  if (log_->calls().size() > kCallsMax)
+    return Error{Errc::kInvalid, "the work changes files more than 1,000,000 times; shorten it"};
+  if (!work_.has_succeeded()) return refuse("the work fails without any fault", work_, "");
+  if (!log_->calls().empty()) return {};
+  return Error{
+      Errc::kInvalid,
+      "the work changes no file, so there is nothing to check; let it write to $DATA or to "
+      "the current folder, not to $TMPDIR or /dev/shm"};
+}
+
+Status PreparedCommand::try_check(std::size_t point, const char* advice) {
+  const std::shared_ptr<const sim::DiskState> disk = point == 0 ? setup_.disk : work_.disk;
+  const std::uint64_t acks = point == 0 ? 0 : work_.output.size();
+  const Outcome outcome = run(check(crash::crash_copy(*disk, {}).disk, acks), &inputs_);
+  if (outcome.has_succeeded()) return {};
+  return refuse(point == 0 ? "the check fails before the work has begun"
+                           : "the check fails after the whole work, without any fault",
+                outcome, advice);
+}
+
+Status PreparedCommand::run_preflight() {
+  if (const Status set_up = run_setup(); !set_up) return set_up;
+  if (spec_.crash) {
+    Status good = record_work();
+    if (good) good = try_check(log_->calls().size(), "correct the check or the work");
+    if (good) good = try_check(0, "let it accept that state, or create the files in --setup");
+    return good;
+  }
+  Errand trial = work();
+  trial.limit = std::min(trial.limit, kTrialOfTest);
+  const Outcome outcome = run(trial, &inputs_);
+  // The shell has these statuses for a program that is missing, or that it cannot start.
+  const bool starts = outcome.end ? outcome.end->by_signal || outcome.end->code / 2 != 126 / 2
+                                  : outcome.stopped->kind == "hang";
+  return starts ? Status() : refuse("the command does not start", outcome, "");
+}
+
+std::shared_ptr<crash::CallLog> PreparedCommand::calls_of_recovery(
+    const scenarios::CrashPoint& point) {
+  std::weak_ptr<crash::CallLog>& known = recoveries_[{point.calls, point.disk}];
+  if (!known.expired()) return known.lock();
+  const std::optional<crash::CrashedDisk> crashed = crash::crash_at(*log_, point);
+  if (!crashed) return nullptr;
+  const std::uint64_t acks = log_->points()[point.calls].acks;
+  const auto passes = std::make_shared<bool>();
+  const auto recover = [this, errand = check(crashed->disk, acks), acks,
+                        passes](crash::CallLog& log) {
+    *passes = record(errand, log, acks, nullptr).has_succeeded();
+  };
+  auto log = std::make_shared<crash::CallLog>(recover, kPagesOfRecovery);
+  if (!*passes) return nullptr;
+  known = log;
+  return log;
+}
+
+scenarios::CrashSeed PreparedCommand::draw(std::uint64_t seed, bool fails_calls) {
+  const auto recover = std::bind_front(&PreparedCommand::calls_of_recovery, this);
+  return plans_.try_emplace(fails_calls, log_, hosts_.folder, fails_calls, recover)
+      .first->second.draw(seed);
+}
+
+}  // namespace plumbline::commands

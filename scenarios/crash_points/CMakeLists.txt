@@ -1,0 +1,1 @@
+plumbline_room(scenarios_crash_points DEPS scenarios_system plumbline_sim plumbline_reports nodes_json)

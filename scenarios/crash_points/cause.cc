@@ -1,0 +1,128 @@
+#include "scenarios/crash_points/cause.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "sim/journal.h"
+
+namespace plumbline::crash {
+namespace {
+
+using sim::CrashCase;
+
+// The least number up to `high` for which `holds`. REQUIRES: it holds for `high`, not for `low`.
+std::size_t bisect(std::size_t low, std::size_t high,
+                   const std::function<bool(std::size_t)>& holds) {
+  while (low + 1 < high) {
+    const std::size_t middle = low + (high - low) / 2;
+    (holds(middle) ? high : low) = middle;
+  }
+  return high;
+}
+
+class Search {
+ public:
+  Search(CallLog& log, std::size_t point, const IsWrong& is_wrong)
+      : log_(log), point_(point), disk_(log.disk_at(point)), is_wrong_(is_wrong) {}
+
+  Cause run(const CrashedDisk& crashed) {
+    CrashCase lost = crashed.lost;
+    wrong_ = sim::hash_files(crashed.disk);
+    if (is_wrong({})) return {.unsafe_since = find_first_wrong_point() - 1};
+    // A lost change takes the sizes with it that came later. Their files may be the true cause.
+    if (lost.changes_from != UINT64_MAX) {
+      const CrashCase bytes_only{.files = lost.files.empty() ? files_in(crashed) : lost.files};
+      if (!bytes_only.files.empty() && is_wrong(bytes_only)) lost = bytes_only;
+    }
+    if (lost.changes_from != UINT64_MAX && is_wrong({lost.changes_from, lost.changes_to}))
+      lost.files.clear();
+    Cause cause;
+    if (lost.changes_from != UINT64_MAX) blame_change(lost, cause);
+    if (!lost.files.empty()) blame_write(lost, cause);
+    return cause;
+  }
+
+ private:
+  bool is_wrong(const CrashCase& lost) {
+    const CrashedDisk crashed = crash_copy(*disk_, lost);
+    return sim::hash_files(crashed.disk) == wrong_ ||
+           (is_wrong_ && is_wrong_(crashed.disk, log_.points()[point_].acks));
+  }
+
+  // The disk before the first call is right: that is the preflight, or the case of this recovery.
+  std::size_t find_first_wrong_point() {
+    const auto is_wrong_at = [this](std::size_t point) {
+      std::vector<std::size_t> next;
+      for (std::size_t before = point; before-- > 0 && next.size() < 64;) next.push_back(before);
+      const auto disk = is_wrong_ && point > 0 ? log_.disk_at(point, next) : nullptr;
+      return disk && is_wrong_(crash_copy(*disk, {}).disk, log_.points()[point].acks);
+    };
+    std::size_t wrong = point_;
+    std::size_t step = 1;
+    for (; step < wrong && is_wrong_at(wrong - step); step += step / 2 + 1) wrong -= step;
+    return bisect(wrong - std::min(step, wrong), wrong, is_wrong_at);
+  }
+
+  std::vector<CrashCase::Bytes> files_in(const CrashedDisk& crashed) const {
+    std::vector<CrashCase::Bytes> files;
+    for (const auto& [path, from, to] : crashed.losses.bytes) {
+      const std::uint64_t id = disk_->names().at(path).file->id();
+      if (files.empty() || files.back().file != id) files.push_back({id});
+    }
+    return files;
+  }
+
+  // The last change whose loss is needed. A sync after it saves the earlier ones too.
+  void blame_change(CrashCase& lost, Cause& cause) {
+    std::vector<std::uint64_t> numbers = disk_->journal()->pending_numbers(*disk_);
+    std::erase_if(numbers,
+                  [&](auto one) { return one < lost.changes_from || one >= lost.changes_to; });
+    const auto loses_last = [&](std::size_t count) {
+      return is_wrong({numbers[numbers.size() - count], lost.changes_to, lost.files});
+    };
+    lost.changes_from = numbers[numbers.size() - bisect(0, numbers.size(), loses_last)];
+    const auto after = std::ranges::lower_bound(log_.points(), lost.changes_from, {},
+                                                &CallLog::Point::last_change);
+    if (after != log_.points().begin()) cause.lost_change = after - log_.points().begin() - 1;
+  }
+
+  void blame_write(CrashCase lost, Cause& cause) {
+    const auto loses_first = [&](std::size_t count) {
+      CrashCase fewer = lost;
+      fewer.files.resize(count);
+      return is_wrong(fewer);
+    };
+    lost.files.resize(bisect(0, lost.files.size(), loses_first));
+    const std::uint64_t file = lost.files.back().file;
+    for (const sim::Losses::Bytes& bytes : crash_copy(*disk_, lost).losses.bytes) {
+      if (disk_->names().at(bytes.path).file->id() != file) continue;
+      cause.lost_bytes = cause.lost_bytes.value_or(bytes);
+      cause.lost_bytes->to = bytes.to;
+    }
+    // The last call that has changed those bytes, or otherwise the file.
+    for (std::size_t i = point_; i-- > 0;) {
+      const sim::FileCall& call = log_.calls()[i];
+      if (call.file != file || call.kind == sim::FileCall::Kind::kSync) continue;
+      const bool overlaps = cause.lost_bytes && call.offset < cause.lost_bytes->to &&
+                            call.offset + call.size > cause.lost_bytes->from;
+      if (overlaps || !cause.lost_write) cause.lost_write = i;
+      if (overlaps) return;
+    }
+  }
+
+  CallLog& log_;
+  const std::size_t point_;
+  const std::shared_ptr<const sim::DiskState> disk_;
+  const IsWrong& is_wrong_;
+  std::uint64_t wrong_ = 0;  // the hash of the disk that has failed
+};
+
+}  // namespace
+
+Cause find_cause(CallLog& log, std::size_t point, const CrashedDisk& crashed,
+                 const IsWrong& is_wrong) {
+  if (point == 0) return {};
+  return Search(log, point, is_wrong).run(crashed);
+}
+
+}  // namespace plumbline::crash

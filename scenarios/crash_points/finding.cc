@@ -1,0 +1,147 @@
+#include "scenarios/crash_points/finding.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "reports/json_fields.h"
+#include "reports/text.h"
+#include "scenarios/crash_points/call_text.h"
+
+namespace plumbline::crash {
+namespace {
+
+using Kind = sim::FileCall::Kind;
+using reports::with_commas;
+
+constexpr std::size_t kCallsBefore = 40;
+constexpr std::size_t kCallsAfter = 6;
+constexpr std::size_t kCallsAroundBlamed = 3;
+
+class Words {
+ public:
+  Words(const CallLog& log, const std::string& folder) : log_(log), folder_(folder) {}
+
+  // Reports count calls from 1.
+  std::string call(std::size_t index) const {
+    return fmt::format("call {} ({})", with_commas(index + 1),
+                       describe_call(log_.calls()[index], folder_));
+  }
+  std::string pattern(std::size_t index) const { return pattern_of(log_.calls()[index], folder_); }
+
+  std::string lost_change(std::size_t index) const {
+    const sim::FileCall& lost = log_.calls()[index];
+    const std::string& path = lost.to.empty() ? lost.path : lost.to;
+    const bool is_of_file = lost.kind == Kind::kResize || lost.kind == Kind::kAttributes;
+    const std::string synced =
+        is_of_file
+            ? shown_path(path, folder_)
+            : "the folder " + shown_path(std::string(sim::DiskState::parent_of(path)), folder_);
+    return fmt::format(" It has lost {}; an fsync of {} after that call would have saved it.",
+                       call(index), synced);
+  }
+
+  std::string lost_write(std::size_t index, const std::optional<sim::Losses::Bytes>& bytes) const {
+    const std::string range =
+        bytes ? fmt::format("bytes {} to {} of {}, from ", with_commas(bytes->from),
+                            with_commas(bytes->to), shown_path(bytes->path, folder_))
+              : "";
+    return fmt::format(" It has lost {}{}; an fsync of {} after that call would have saved {}.",
+                       range, call(index), shown_path(log_.calls()[index].path, folder_),
+                       bytes ? "them" : "it");
+  }
+
+  // The calls near `point`, and those near the blamed ones.
+  std::string json(std::size_t point, const std::set<std::size_t>& blamed, const char* blame,
+                   bool lost_power) const {
+    std::set<std::size_t> shown;
+    const auto show = [&](std::size_t at, std::size_t before, std::size_t after) {
+      for (std::size_t i = at - std::min(at, before); i < at + after; ++i) shown.insert(i);
+    };
+    show(point, kCallsBefore, kCallsAfter);
+    for (const std::size_t one : blamed) show(one, kCallsAroundBlamed, kCallsAroundBlamed + 1);
+    reports::Json calls = reports::Json::array();
+    for (const std::size_t i : shown) {
+      if (i >= log_.calls().size()) break;
+      const sim::FileCall& one = log_.calls()[i];
+      calls.push_back({{"number", i + 1},
+                       {"kind", name_of(one.kind)},
+                       {"path", shown_path(one.path, folder_)},
+                       {"to", shown_path(one.to, folder_)},
+                       {"text", describe_call(one, folder_)},
+                       {"at_ns", log_.points()[i].at.ns},
+                       {"is_acknowledged", log_.points()[i + 1].acks > log_.points()[i].acks},
+                       {"blame", blamed.contains(i) ? blame : ""}});
+    }
+    return reports::dumped({{"format", 1},
+                            {"calls_in_all", log_.calls().size()},
+                            {"after_call", point},
+                            {"lost_power", lost_power},
+                            {"calls", calls}},
+                           1) +
+           "\n";
+  }
+
+ private:
+  const CallLog& log_;
+  const std::string& folder_;
+};
+
+const char* describe_failure(sim::CallFailure::Kind failure) {
+  using enum sim::CallFailure::Kind;
+  switch (failure) {
+    case kWriteError: return "failed with EIO";
+    case kNoSpace: return "found the disk full: it stored what fitted, and ENOSPC followed once";
+    case kSyncLosesAll: return "failed with EIO, and has written nothing";
+    case kSyncLosesFirstPage: return "failed with EIO, and has not written its first page";
+    case kSyncLosesLastPage: return "failed with EIO, and has not written its last page";
+    case kSyncLosesNothing: return "failed with EIO, although it has written everything";
+  }
+  return "";
+}
+
+}  // namespace
+
+Finding explain_power_loss(const CallLog& log, std::size_t point, const Cause& cause,
+                           bool is_recovery, const std::string& folder) {
+  const Words words(log, folder);
+  Finding found{
+      is_recovery ? "in-recovery/" : "",
+      is_recovery ? "after a second loss of power, in the recovery, " : "after a loss of power "};
+  found.sentence +=
+      point == 0 ? "before the first call." : "that follows " + words.call(point - 1) + ".";
+  std::set<std::size_t> blamed;
+  for (const auto& one : {cause.unsafe_since, cause.lost_change, cause.lost_write}) {
+    if (one) blamed.insert(*one);
+  }
+  if (cause.unsafe_since) {
+    found.cause += "not-atomic-after-" + words.pattern(*cause.unsafe_since);
+    found.sentence += fmt::format(
+        " No sync would help: the disk is wrong even if it loses nothing, since {}. A kill there "
+        "does the same.",
+        *cause.unsafe_since + 1 == point ? "that call" : words.call(*cause.unsafe_since));
+  } else if (blamed.empty()) {
+    found.cause += "acknowledged-before-any-call";
+  } else {
+    found.cause +=
+        "lost-" + words.pattern(cause.lost_write ? *cause.lost_write : *cause.lost_change);
+  }
+  if (cause.lost_write) found.sentence += words.lost_write(*cause.lost_write, cause.lost_bytes);
+  if (cause.lost_change) found.sentence += words.lost_change(*cause.lost_change);
+  found.json = words.json(point, blamed, cause.unsafe_since ? "not atomic" : "lost", true);
+  return found;
+}
+
+Finding explain_failed_call(const CallLog& log, std::size_t index, sim::CallFailure::Kind failure,
+                            bool lost_power, const std::string& folder) {
+  const Words words(log, folder);
+  return {"failed-" + words.pattern(index),
+          fmt::format("after {} has {}. The work then made {}{}.", words.call(index),
+                      describe_failure(failure),
+                      reports::counted(log.calls().size() - index - 1, "further call"),
+                      lost_power ? ", and the power was lost at its end" : ""),
+          words.json(log.calls().size(), {index}, "failed", lost_power)};
+}
+
+}  // namespace plumbline::crash

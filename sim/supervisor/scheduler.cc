@@ -84,6 +84,12 @@ bool Scheduler::is_waiting(ThreadId id) const {
       waiters_, [&](const Waiter& waiter) { return waiter.id == id && !waiter.is_nap; });
 }
 
+std::optional<Event> Scheduler::endless_wait_of(ThreadId id) const {
+  const auto waiter = std::ranges::find(waiters_, id, &Waiter::id);
+  if (waiter == waiters_.end() || waiter->deadline) return std::nullopt;
+  return waiter->event;
+}
+
 void Scheduler::check_invariants() const {
   const auto is_suspended = [](const auto& thread) { return !thread.second.is_ready; };
   PLUMB_ASSERT(std::ranges::count_if(threads_, is_suspended) == std::ssize(waiters_));

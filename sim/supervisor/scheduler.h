@@ -27,6 +27,7 @@ struct Event {
     kChild,  // on a host: a process ends
     kAio,    // an event in the context `address` of `process`
     kNote,   // a note about `address` from the simulator; `process` is its topic
+    kSpin,   // a change of the memory on which the thread `process` spins
   };
   Kind kind = kNone;
   ThreadId process = 0;
@@ -87,6 +88,8 @@ class Scheduler {
   std::size_t thread_count() const { return threads_.size(); }
   // False during a nap or a hold, which the thread has not asked for.
   bool is_waiting(ThreadId id) const;
+  // What the thread waits for, if it has no deadline.
+  std::optional<Event> endless_wait_of(ThreadId id) const;
   void check_invariants() const;
   // The thread that runs now. It stays the same until it waits or yields. None if all wait, or
   // if the step has taken its time.

@@ -21,7 +21,18 @@
 namespace plumbline::programs::supervisor {
 namespace {
 
-volatile std::sig_atomic_t is_check_due = 0;
+constexpr itimerval kEachMillisecond{{0, 1'000}, {0, 1'000}};
+constexpr unsigned kTicksPerCheck = 100;
+
+volatile std::sig_atomic_t has_ticked = 0;
+
+// The timer interrupts only waitpid, because other calls of the supervisor might end early. While
+// its signal is blocked and pending, the timer rests.
+void mask_ticks(int how) {
+  sigset_t signals{};
+  ::sigaddset(&signals, SIGALRM);
+  ::sigprocmask(how, &signals, nullptr);
+}
 
 std::chrono::nanoseconds cpu_time_of(pid_t process) {
   clockid_t clock = 0;
@@ -38,17 +49,22 @@ void pin_to_core(pid_t thread, int core) {
 
 }  // namespace
 
+std::string name_of_thread(pid_t thread) {
+  std::string name;
+  std::getline(std::ifstream(fmt::format("/proc/{}/comm", thread)), name);
+  return name;
+}
+
 Children::Children(std::chrono::milliseconds hang_after, unsigned steps_on_one_core)
     : hang_after_(hang_after), steps_on_one_core_(steps_on_one_core) {
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   ::sched_getaffinity(0, sizeof allowed_cores_, &allowed_cores_);
   std::signal(SIGCHLD, SIG_DFL);
   struct sigaction action {};  // without SA_RESTART, so that it interrupts waitpid
-  action.sa_handler = [](int) { is_check_due = 1; };
+  action.sa_handler = [](int) { has_ticked = 1; };
   ::sigaction(SIGALRM, &action, nullptr);
-  ::sigprocmask(SIG_SETMASK, &action.sa_mask, nullptr);
-  const itimerval ten_per_second{{0, 100'000}, {0, 100'000}};
-  ::setitimer(ITIMER_REAL, &ten_per_second, nullptr);
+  mask_ticks(SIG_SETMASK);
+  ::setitimer(ITIMER_REAL, &kEachMillisecond, nullptr);
 }
 
 Children::~Children() {
@@ -90,22 +106,40 @@ void Children::set_own_cpuid_trap(bool traps) {
 
 int Children::kill(pid_t process) {
   if (processes_.erase(process) != 0) ::kill(process, SIGKILL);
-  return wait_among(-1, process);
+  for (;;) {
+    if (const std::optional<int> status = wait_for_tick(-1, process)) return *status;
+  }
 }
 
-int Children::wait(pid_t thread) {
+int Children::wait(pid_t thread) { return *wait(thread, std::nullopt); }
+
+std::optional<int> Children::wait(pid_t thread, const std::optional<Patience>& patience) {
   // The end of a process is reported only after those of all its threads, so the wait for a first
   // thread takes any status. That makes the kernel look at every thread of the run.
-  return wait_among(processes_.contains(thread) ? -1 : thread, thread);
+  const pid_t wanted = processes_.contains(thread) ? -1 : thread;
+  std::optional<std::chrono::nanoseconds>
+      before;  // most waits end before a tick, and read no clock
+  for (;;) {
+    if (const std::optional<int> status = wait_for_tick(wanted, thread)) return status;
+    if (!patience) continue;
+    const std::chrono::nanoseconds used = cpu_time_of(patience->process);
+    if (!before) before = used;
+    if (used - *before >= patience->cpu_time) return std::nullopt;
+  }
 }
 
-int Children::wait_among(pid_t wanted, pid_t thread) {
+std::optional<int> Children::wait_for_tick(pid_t wanted, pid_t thread) {
   while (!early_.contains(thread)) {
-    if (is_check_due != 0) check_cpu_time(thread);
     int status = 0;
-    const pid_t found = ::waitpid(wanted, &status, __WALL);
-    PLUMB_ASSERT(found > 0 || errno == EINTR);
-    if (found < 0) continue;
+    mask_ticks(SIG_UNBLOCK);
+    const pid_t found = has_ticked != 0 ? -1 : ::waitpid(wanted, &status, __WALL);
+    PLUMB_ASSERT(found > 0 || has_ticked != 0 || errno == EINTR);
+    mask_ticks(SIG_BLOCK);
+    if (found < 0) {
+      has_ticked = 0;
+      if (++ticks_ % kTicksPerCheck == 0) check_cpu_time(thread);
+      return std::nullopt;
+    }
     early_[found] = status;
     if (WIFSTOPPED(status) || processes_.erase(found) == 0) continue;
     if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL) throw killed_from_outside(SIGKILL);
@@ -120,18 +154,16 @@ int Children::wait_for_birth(pid_t thread) {
 }
 
 void Children::check_cpu_time(pid_t thread) {
-  is_check_due = 0;
   std::chrono::nanoseconds used = cpu_time_of(0);
   for (const pid_t process : processes_) used += cpu_time_of(process);
   if (!cpu_time_before_) cpu_time_before_ = used;
   if (used - *cpu_time_before_ < hang_after_) return;
-  std::string name;
-  std::getline(std::ifstream(fmt::format("/proc/{}/comm", thread)), name);
   throw Stopped{
       "hang", fmt::format("the program used {} ms of CPU time without waiting, last in its thread "
                           "\"{}\"; look for an endless loop. Only one thread runs at a time, so a "
-                          "loop that waits for another thread must sleep, yield or block",
-                          hang_after_.count(), name)};
+                          "loop that waits for another thread and counts its rounds must sleep, "
+                          "yield or block",
+                          hang_after_.count(), name_of_thread(thread))};
 }
 
 }  // namespace plumbline::programs::supervisor

@@ -7,8 +7,17 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 
 namespace plumbline::programs::supervisor {
+
+// A thread of `process` is interrupted when it has run for about this long without a stop.
+struct Patience {
+  pid_t process = 0;
+  std::chrono::nanoseconds cpu_time{};
+};
+
+std::string name_of_thread(pid_t thread);
 
 // The real processes of the program: waits for them, limits their CPU time, and ends them.
 //
@@ -36,13 +45,16 @@ class Children {
   // Returns the status of waitpid at the thread's next stop or end. Throws at a hang, and if
   // SIGKILL has come from outside.
   int wait(pid_t thread);
+  // The same, but returns nothing if the thread still runs at the end of the patience.
+  std::optional<int> wait(pid_t thread, const std::optional<Patience>& patience);
   // The same for the first stop of a new thread.
   int wait_for_birth(pid_t thread);
   // Drops a status that no caller will wait for, because the kernel may reuse the number.
   void forget(pid_t thread) { early_.erase(thread); }
 
  private:
-  int wait_among(pid_t wanted, pid_t thread);
+  // Returns nothing if the real timer has ticked first.
+  std::optional<int> wait_for_tick(pid_t wanted, pid_t thread);
   void check_cpu_time(pid_t thread);
 
   std::chrono::milliseconds hang_after_;
@@ -50,6 +62,7 @@ class Children {
   std::optional<std::chrono::nanoseconds> cpu_time_before_;
   cpu_set_t allowed_cores_{};
   unsigned steps_ = 0;
+  unsigned ticks_ = 0;
   int core_ = -1;
   bool traps_cpuid_ = false;
   std::set<pid_t> processes_;

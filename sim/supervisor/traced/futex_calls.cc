@@ -81,6 +81,10 @@ void abandon_mutexes(Program& program, const Thread& thread) {
 
 }  // namespace
 
+bool is_shared_memory(const Thread& thread, Word address) {
+  return futex_at(thread, address, /*is_private=*/false).process == 0;
+}
+
 void abandon_futexes(Program& program, const Thread& thread) {
   abandon_mutexes(program, thread);
   program.scheduler.wake(unshared_futex(thread, thread.clear_at_exit, false));

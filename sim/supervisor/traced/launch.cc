@@ -48,6 +48,8 @@ std::vector<char*> pointers_to(const std::vector<std::string>& words) {
   if (!invocation.folder.empty() && ::chdir(invocation.folder.c_str()) != 0) ::_exit(errno);
   ::setsid();  // no signals from the terminal
   for (int signal = 1; signal < NSIG; ++signal) std::signal(signal, SIG_DFL);
+  const sigset_t none{};
+  ::sigprocmask(SIG_SETMASK, &none, nullptr);
   set_soft_limit(RLIMIT_STACK, 8 << 20);  // decides the addresses of all mappings
   set_soft_limit(RLIMIT_NOFILE, 1024);
   set_soft_limit(RLIMIT_AS, RLIM_INFINITY);

@@ -148,6 +148,7 @@ std::optional<ThreadId> Program::next_thread() {
     scheduler.wake({Event::kFiles});
   }
   if (scheduler.take_change_of_files()) watches.wake_ready(scheduler);
+  wake_spinning_threads(*this);
   return scheduler.next();
 }
 
@@ -158,6 +159,7 @@ void Program::run_threads() {
       for (const auto& model : host->models) model->settle();
       id = next_thread();
     }
+    if (!id) check_for_deadlock(*this);
     if (!id) return check_invariants();
     run_thread(threads.at(*id));
   }

@@ -15,6 +15,7 @@
 #include "sim/supervisor/traced/clock_page.h"
 #include "sim/supervisor/traced/launch.h"
 #include "sim/supervisor/traced/preempter.h"
+#include "sim/supervisor/traced/spin.h"
 #include "sim/supervisor/traced/strace.h"
 #include "sim/supervisor/traced/streams.h"
 #include "sim/supervisor/traced/tracee.h"
@@ -162,6 +163,7 @@ class Program {
   Streams streams;
   Children& children;
   Watches watches;
+  Spins spins;
   std::map<ThreadId, Thread> threads;
   std::map<int, SignalTimer> timers;
   std::map<ino_t, Socket> sockets;

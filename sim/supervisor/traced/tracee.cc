@@ -1,11 +1,13 @@
 #include "sim/supervisor/traced/tracee.h"
 
+#include <elf.h>
 #include <fmt/format.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <bit>
 #include <cerrno>
 #include <csignal>
@@ -29,6 +31,8 @@ constexpr long kRestartLater = -516;    // ERESTART_RESTARTBLOCK
 
 constexpr Word kIgnoredByDefault = (1 << SIGCHLD | 1 << SIGCONT | 1 << SIGURG | 1 << SIGWINCH) >> 1;
 
+bool is_interrupt(int status) { return status >> 16 == PTRACE_EVENT_STOP; }
+
 void check_copied(ssize_t copied, std::size_t size) {
   if (copied < 0 && (errno == EPERM || errno == ENOSYS)) {
     throw cannot_trace(fmt::format("no access to its memory: {}", std::strerror(errno)));
@@ -47,15 +51,24 @@ std::map<std::string, Word> signal_masks(pid_t thread) {
 
 }  // namespace
 
-int Tracee::resume(int request, int signal) {
+void Tracee::start(int request, int signal) {
   if (std::exchange(has_changed_registers_, false)) ::ptrace(PTRACE_SETREGS, tid_, 0, &registers_);
   children_.move_to_own_core(tid_, core_);
   children_.set_own_cpuid_trap(traps_cpuid);
   ::ptrace(static_cast<decltype(PTRACE_CONT)>(request), tid_, 0, long{signal});
-  const int status = children_.wait(tid_);
+}
+
+int Tracee::note_stop(int status) {
   if (WIFSTOPPED(status)) ::ptrace(PTRACE_GETREGS, tid_, 0, &registers_);
   is_stopped_by_filter_ = status >> 16 == PTRACE_EVENT_SECCOMP;
   return status;
+}
+
+int Tracee::resume(int request, int signal) {
+  start(request, signal);
+  const int status = note_stop(children_.wait(tid_));
+  const bool is_stale = std::exchange(may_have_interrupt_, false) && is_interrupt(status);
+  return is_stale ? resume(request, 0) : status;
 }
 
 void Tracee::resume_within_call(int request) {
@@ -63,7 +76,64 @@ void Tracee::resume_within_call(int request) {
 }
 
 int Tracee::run(int signal) {
-  return resume(stops_at_all_calls ? PTRACE_SYSCALL : PTRACE_CONT, signal);
+  const int request = stops_at_all_calls ? PTRACE_SYSCALL : PTRACE_CONT;
+  if (!patience) return resume(request, signal);
+  // An interrupt might cut this call short, or make the filter stop it twice.
+  if (is_before_call() || is_entering_call()) {
+    const int status = resume(PTRACE_SYSCALL, signal);
+    if (stops_at_all_calls || !WIFSTOPPED(status) || status >> 16 != 0) return status;
+  }
+  start(request, signal);
+  const std::optional<int> status = children_.wait(tid_, patience);
+  const bool may_be_stale = std::exchange(may_have_interrupt_, false);
+  if (!status) return interrupt();
+  note_stop(*status);
+  return may_be_stale && is_interrupt(*status) ? run() : *status;
+}
+
+bool Tracee::is_entering_call() const {
+  return stops_at_all_calls && call().number != -1 && static_cast<long>(registers_.rax) == -ENOSYS;
+}
+
+int Tracee::interrupt() {
+  const user_regs_struct before = registers_;
+  ::ptrace(PTRACE_INTERRUPT, tid_, 0, 0);
+  const int status = note_stop(children_.wait(tid_));
+  if (is_interrupt(status)) {
+    if (std::memcmp(&before, &registers_, sizeof before) != 0) complete_interrupted_call();
+    return status;
+  }
+  // If the thread had stopped already, the interrupt is still pending. It must not reach a call.
+  const bool is_at_filter = is_before_call();
+  may_have_interrupt_ = true;
+  if (!is_at_filter && !(status == W_STOPCODE(SIGTRAP) && is_entering_call())) return status;
+  rewind_call();
+  finish();  // any stop takes the interrupt with it
+  if (is_at_filter) return resume(PTRACE_CONT, 0);
+  while (!is_entering_call()) finish();
+  return status;
+}
+
+void Tracee::rewind_call() {
+  constexpr Word kBytesOfSyscall = 2;
+  answer(call().number);
+  registers_.rip -= kBytesOfSyscall;
+}
+
+// The calls that pass never block, but a few end early for a signal, and so for an interrupt.
+void Tracee::complete_interrupted_call() {
+  const Call first = call();
+  const auto result = static_cast<long>(registers_.rax);
+  if (first.number != -1 && result == -EINTR) return repeat();
+  if ((first.number != SYS_getdents && first.number != SYS_getdents64) || result <= 0) return;
+  const user_regs_struct after = registers_;
+  set_call(first.with(1, first.args[1] + result).with(2, first.args[2] - result));
+  rewind_call();
+  finish();  // to its entry
+  finish();
+  const long more = std::max(static_cast<long>(registers_.rax), 0L);
+  change_registers() = after;
+  registers_.rax += more;
 }
 
 int Tracee::step(int signal) { return resume(PTRACE_SINGLESTEP, signal); }
@@ -85,6 +155,15 @@ user_regs_struct& Tracee::change_registers() {
 }
 
 void Tracee::load_registers() { ::ptrace(PTRACE_GETREGS, tid_, 0, &registers_); }
+
+std::string Tracee::vector_registers() const {
+  std::string bytes(16 << 10, '\0');
+  iovec area{bytes.data(), bytes.size()};
+  if (::ptrace(PTRACE_GETREGSET, tid_, NT_X86_XSTATE, &area) != 0)
+    ::ptrace(PTRACE_GETREGSET, tid_, NT_PRFPREG, &area);
+  // The header says which parts were in use when the kernel last saved them.
+  return bytes.substr(0, area.iov_len).erase(464, 112);
+}
 
 Call Tracee::call() const {
   const user_regs_struct& r = registers_;
@@ -126,13 +205,21 @@ long Tracee::attempt_next(const Call& call) {
   return attempt(call);
 }
 
+Word Tracee::blocked_signals() const {
+  Word signals = 0;
+  ::ptrace(PTRACE_GETSIGMASK, tid_, sizeof signals, &signals);
+  return signals;
+}
+
+void Tracee::block_signals(Word signals) const {
+  ::ptrace(PTRACE_SETSIGMASK, tid_, sizeof signals, &signals);
+}
+
 void Tracee::without_signals(const std::function<void()>& work) const {
-  Word blocked = 0;
-  const Word all = ~Word{0};
-  ::ptrace(PTRACE_GETSIGMASK, tid_, sizeof blocked, &blocked);
-  ::ptrace(PTRACE_SETSIGMASK, tid_, sizeof all, &all);
+  const Word blocked = blocked_signals();
+  block_signals(~Word{0});
   work();
-  ::ptrace(PTRACE_SETSIGMASK, tid_, sizeof blocked, &blocked);
+  block_signals(blocked);
 }
 
 void Tracee::before_entry(const std::function<void()>& work) {
@@ -197,6 +284,11 @@ bool Tracee::has_handler(int signal) const {
 bool Tracee::is_pending(int signal) const {
   auto masks = signal_masks(tid_);
   return (masks["SigPnd"] | masks["ShdPnd"]) >> (signal - 1) & 1;
+}
+
+bool Tracee::is_ignored_or_pending(int signal) const {
+  auto masks = signal_masks(tid_);
+  return (masks["SigIgn"] | masks["SigPnd"] | masks["ShdPnd"]) >> (signal - 1) & 1;
 }
 
 bool Tracee::is_fatal(int signal) const {

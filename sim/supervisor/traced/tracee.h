@@ -6,6 +6,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -52,7 +53,8 @@ class Tracee {
   Tracee(Children& children, pid_t tid) : children_(children), tid_(tid) {}
 
   pid_t tid() const { return tid_; }
-  // Runs to the next stop, and returns the status of waitpid.
+  // Runs to the next stop, and returns the status of waitpid. At the end of `patience`, that is a
+  // PTRACE_EVENT_STOP, of which the program notices nothing.
   int run(int signal = 0);
   // The same, but also stops with SIGTRAP after one instruction.
   int step(int signal = 0);
@@ -64,6 +66,8 @@ class Tracee {
   user_regs_struct& change_registers();
   // For a new thread, which has stopped without having run.
   void load_registers();
+  // Those of x87, SSE and AVX, as bytes.
+  std::string vector_registers() const;
 
   // These functions need a thread that has stopped at a system call.
   Call call() const;
@@ -108,7 +112,10 @@ class Tracee {
   bool has_signal() const;
   bool has_handler(int signal) const;
   bool is_pending(int signal) const;
+  bool is_ignored_or_pending(int signal) const;
   bool is_fatal(int signal) const;
+  Word blocked_signals() const;
+  void block_signals(Word signals) const;
 
   // Where the supervisor finds a file that the thread has open.
   std::string path_of(int descriptor) const;
@@ -117,11 +124,18 @@ class Tracee {
   bool traps_cpuid = false;
   // run() then also stops with SIGTRAP before each system call, ahead of the filter.
   bool stops_at_all_calls = false;
+  std::optional<Patience> patience = {};
 
  private:
   void set_call(const Call& call);
   long replace_call(const Call& call, bool may_block);
+  void start(int request, int signal);
+  int note_stop(int status);
   int resume(int request, int signal);
+  bool is_entering_call() const;
+  int interrupt();
+  void rewind_call();
+  void complete_interrupted_call();
   void resume_within_call(int request);
   void without_signals(const std::function<void()>& work) const;
 
@@ -131,6 +145,7 @@ class Tracee {
   user_regs_struct registers_{};
   bool has_changed_registers_ = false;
   bool is_stopped_by_filter_ = false;
+  bool may_have_interrupt_ = false;  // that came too late, and would stop the thread once more
 };
 
 }  // namespace plumbline::programs::supervisor

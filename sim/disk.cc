@@ -60,7 +60,7 @@ class SimFile final : public File {
 
 void SimDisk::tell(const trace::Kind& kind, std::uint64_t a, std::uint64_t b, std::uint64_t c,
                    std::uint64_t d) {
-  engine_.tell(machine_.id, machine_.incarnation, kind, a, b, c, d);
+  if (!machine_.cut_disk) engine_.tell(machine_.id, machine_.incarnation, kind, a, b, c, d);
 }
 
 std::string_view SimDisk::purpose_of(Call call) {
@@ -266,6 +266,7 @@ Status SimDisk::sync(Yield& yield, Inode& file, std::uint64_t path, const Inode:
   };
   if (!begin(yield, subject, key, 1, finish)) return Errc::kCrashed;
   Spared spared = before_effect ? before_effect() : nullptr;
+  if (before_effect && machine_.runtime->ending()) return Errc::kCrashed;
   if (engine_.random.chance(key.of("disk.sync_error"), machine_.disk_faults.sync_error_ppm) ||
       fails_here(key, "sync", path)) {
     spared = [&](std::uint64_t sector) {

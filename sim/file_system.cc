@@ -254,6 +254,7 @@ Status FileSystem::sync(Yield& yield, const Name& file, const std::string& path,
     return disk_.sync(yield, *inode, name_in_trace(path), point, store, before_effect);
   if (!wait(yield, path, /*is_sync=*/journal_.has_pending(state_, last))) return Errc::kIo;
   announce(call);
+  if (disk_.machine_.runtime->ending()) return Errc::kCrashed;
   if (!disk_.machine_.disk_faults.lying_sync) store([&] { inode->finish_sync(point); });
   disk_.tell(inode != nullptr ? disk_records::kSync : disk_records::kSyncDirectory,
              name_in_trace(path), point.size);
@@ -263,6 +264,7 @@ Status FileSystem::sync(Yield& yield, const Name& file, const std::string& path,
 void FileSystem::sync_all(Yield& yield) {
   if (!wait(yield, "", /*is_sync=*/true)) return;
   announce({Kind::kSyncAll, ""});
+  if (disk_.machine_.runtime->ending()) return;
   disk_.tell(kSyncAll, 0);
   if (!disk_.machine_.disk_faults.lying_sync) journal_.write_back(state_, /*is_everything=*/true);
 }

@@ -38,7 +38,8 @@ class FileSystem {
   // REQUIRES: `world` is that of a simulated node.
   explicit FileSystem(World& world);
 
-  // `observer` is called just before each change or sync takes effect, or fails.
+  // `observer` is called just before each change or sync takes effect, or fails. It may cut the
+  // power, or kill the node before a sync. The call then has no effect.
   void observe(std::function<void(const FileCall&)> observer) { observer_ = std::move(observer); }
   // REQUIRES: it is the failure of a sync.
   void plan_failure(CallFailure failure) { failure_ = failure; }

@@ -9,6 +9,7 @@
 
 #include "sim/attempts.h"
 #include "sim/clock.h"
+#include "sim/crash_states.h"
 #include "sim/damage.h"
 #include "sim/disk_state.h"
 #include "sim/event_queue.h"
@@ -17,6 +18,12 @@
 namespace plumbline::sim {
 
 class Runtime;
+
+// What a loss of power has left, and what it has taken.
+struct CutDisk {
+  DiskState left;
+  Losses losses;
+};
 
 // A machine in the rack: what stays when its node dies.
 struct Machine {
@@ -41,9 +48,10 @@ struct Machine {
   std::unique_ptr<Node> node;
 
   std::string halted;
-  std::optional<CrashKind> dying;  // to be taken down when its running code has returned
-  bool was_halted = false;         // it asked for that itself
-  bool starts_again = false;       // and for this
+  std::optional<CrashKind> dying;   // to be taken down when its running code has returned
+  std::optional<CutDisk> cut_disk;  // from Simulation::cut_power() until it is down
+  bool was_halted = false;          // it asked for that itself
+  bool starts_again = false;        // and for this
   std::optional<CrashKind> crash_in_disk_call;
   std::uint64_t disk_calls_before_crash = 0;
 

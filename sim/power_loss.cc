@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
+#include <utility>
 
 #include "sim/crash_states.h"
 #include "sim/disk.h"
@@ -149,7 +151,9 @@ void lose_power(Engine& engine, Machine& machine) {
   if (machine.disk_lost_in == machine.incarnation) return;
   machine.disk_lost_in = machine.incarnation;
   DrawnChoices choices(engine, machine);
-  const Losses losses = lose_unsynced(machine.disk, choices);
+  std::optional<CutDisk> cut = std::exchange(machine.cut_disk, {});
+  if (cut) machine.disk = std::move(cut->left);
+  const Losses losses = cut ? cut->losses : lose_unsynced(machine.disk, choices);
   for (const auto& file : machine.disk.files()) choices.tear_blocks(*file);
   const auto tell = [&](const trace::Kind& kind, const std::string& path, std::uint64_t b = 0,
                         std::uint64_t c = 0) {

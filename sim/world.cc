@@ -152,6 +152,15 @@ void Simulation::crash(NodeId id, CrashKind kind) {
   m.runtime->stop();
 }
 
+void Simulation::cut_power(NodeId id, DiskState left, Losses losses) {
+  PLUMB_ASSERT(is_up(id) && !is_dying(id));
+  machine(id).cut_disk = {std::move(left), std::move(losses)};
+  power_loss(id);
+}
+
+bool Simulation::is_power_cut(NodeId id) const { return machine(id).cut_disk.has_value(); }
+bool Simulation::is_dying(NodeId id) const { return is_up(id) && machine(id).runtime->ending(); }
+
 void Simulation::crash_in_disk_call(NodeId id, CrashKind kind, std::uint64_t calls_before) {
   Machine& m = machine(id);
   if (!m.up()) return;

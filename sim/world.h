@@ -17,6 +17,7 @@ namespace plumbline::sim {
 
 class DiskState;
 struct Engine;
+struct Losses;
 struct Machine;
 class Net;
 class Connections;
@@ -74,6 +75,12 @@ class Simulation {
   // Of a node that is down already: what its page cache still holds is lost too.
   void power_loss(NodeId id) { crash(id, CrashKind::kPower); }
   void crash(NodeId id, CrashKind kind);
+  // A loss of power that leaves exactly this disk. Whatever the node's running code still does to
+  // its disk has no effect. REQUIRES: the node is up, and not dying.
+  void cut_power(NodeId id, DiskState left, Losses losses);
+  bool is_power_cut(NodeId id) const;
+  // Whether it is being taken down, or will be when its running code has returned.
+  bool is_dying(NodeId id) const;
   // The node dies inside its next disk call, or the one that follows `calls_before` others: after
   // half its time, or in its middle if the caller cannot wait.
   void crash_in_disk_call(NodeId id, CrashKind kind, std::uint64_t calls_before = 0);

@@ -96,7 +96,11 @@ class SteppedHost : public Host {
       if (const auto order = sim::OperatingSystem::of(world_).take_preemption_order())
         unsent_.push_back(ToSupervisor::encode(*order));
       has_started_ = true;
-      for (Note& note : exchange(std::exchange(unsent_, {}))) take(std::move(note));
+      for (Note& note : exchange(std::exchange(unsent_, {}))) {
+        // What the programs have done after a cut of the power has never happened.
+        if (!run_->simulation.is_power_cut(world_.self) || ToSimulator::holds<Stopped>(note))
+          take(std::move(note));
+      }
     });
   }
 

@@ -67,6 +67,7 @@ struct Options {
   std::function<bool(NodeId server)> has_unread_damage = {};
   // Called just before a change or a sync of a server's disk takes effect, or fails. The disk and
   // all that the programs have printed or sent are then as a crash at this moment would find them.
+  // It may call Simulation::cut_power(), or kill the server before a sync.
   std::function<void(NodeId server, const sim::FileCall&)> before_file_call = {};
   // Asked at each boot of a server.
   std::function<std::optional<sim::CallFailure>(NodeId server)> planned_failure = {};

@@ -170,8 +170,8 @@ crash::Finding CommandCluster::explain() const {
         *log_, *crash().failing_call,
         static_cast<sim::CallFailure::Kind>(crash().failure.value_or(0)), has_lost_power_, folder);
   }
-  const auto is_wrong = [this](const sim::DiskState& disk, std::uint64_t acks) {
-    return !command_->run(command_->check(disk, acks)).has_succeeded();
+  const auto is_wrong = [this](const sim::DiskState& disk, std::size_t at) {
+    return !command_->run(command_->check(disk, log_->points()[at].acks)).has_succeeded();
   };
   const std::size_t point = crash().points.back().calls;
   return crash::explain_power_loss(*log_, point,

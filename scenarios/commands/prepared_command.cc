@@ -14,9 +14,6 @@
 namespace plumbline::commands {
 namespace {
 
-// For copies of the disk; each page or name takes from 150 bytes to 5 KiB.
-constexpr std::uint64_t kPagesOfWork = 200'000;
-constexpr std::uint64_t kPagesOfRecovery = 20'000;
 constexpr std::size_t kCallsMax = 1'000'000;
 constexpr std::uint64_t kDiskBytes = std::uint64_t{1} << 30;
 // The trial of a test program only has to load its files.
@@ -122,7 +119,7 @@ Status PreparedCommand::record_work() {
     Outcome outcome = record(work(), log, std::nullopt, is_first ? &inputs_ : nullptr);
     if (is_first) work_ = std::move(outcome);
   };
-  log_ = std::make_shared<crash::CallLog>(run_work, kPagesOfWork);
+  log_ = std::make_shared<crash::CallLog>(run_work, crash::kPagesOfWork);
   if (log_->calls().size() > kCallsMax)
     return Error{Errc::kInvalid, "the work changes files more than 1,000,000 times; shorten it"};
   if (!work_.has_succeeded()) return refuse("the work fails without any fault", work_, "");
@@ -172,7 +169,7 @@ std::shared_ptr<crash::CallLog> PreparedCommand::calls_of_recovery(
                         passes](crash::CallLog& log) {
     *passes = record(errand, log, acks, nullptr).has_succeeded();
   };
-  auto log = std::make_shared<crash::CallLog>(recover, kPagesOfRecovery);
+  auto log = std::make_shared<crash::CallLog>(recover, crash::kPagesOfRecovery);
   if (!*passes) return nullptr;
   known = log;
   return log;

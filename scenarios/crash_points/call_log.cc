@@ -25,6 +25,12 @@ bool is_crash_point(const sim::FileCall& call) {
   return !is_temporary(call.path) || (!call.to.empty() && !is_temporary(call.to));
 }
 
+sim::DiskState without_temporary_files(const sim::DiskState& disk) {
+  sim::DiskState copy = disk.copy();
+  copy.wipe(kTemporary);
+  return copy;
+}
+
 CallLog::CallLog(Run run, std::uint64_t pages_max) : run_(std::move(run)), pages_max_(pages_max) {
   run_(*this);
 }
@@ -57,10 +63,7 @@ void CallLog::note_point(const sim::DiskState& disk, Point point) {
     largest_disk_ = std::max(largest_disk_, pages);
     pages_kept_ += pages;
   }
-  if (!is_kept) return;
-  auto copy = std::make_shared<sim::DiskState>(disk.copy());
-  copy->wipe(kTemporary);
-  disks_[number] = std::move(copy);
+  if (is_kept) disks_[number] = std::make_shared<sim::DiskState>(without_temporary_files(disk));
 }
 
 std::shared_ptr<const sim::DiskState> CallLog::disk_at(std::size_t point,
@@ -82,11 +85,15 @@ CrashedDisk crash_copy(const sim::DiskState& disk, sim::CrashCase lost) {
   return crashed;
 }
 
+std::optional<CrashedDisk> crash_copy_at(const sim::DiskState& disk, std::int64_t number) {
+  const std::vector<sim::CrashCase> cases = sim::list_crash_cases(disk);
+  if (number >= std::ssize(cases)) return std::nullopt;
+  return crash_copy(disk, cases[number]);
+}
+
 std::optional<CrashedDisk> crash_at(CallLog& log, const scenarios::CrashPoint& point) {
   const auto disk = log.disk_at(point.calls);
-  const auto cases = disk ? sim::list_crash_cases(*disk) : std::vector<sim::CrashCase>();
-  if (point.disk >= std::ssize(cases)) return std::nullopt;
-  return crash_copy(*disk, cases[point.disk]);
+  return disk ? crash_copy_at(*disk, point.disk) : std::nullopt;
 }
 
 }  // namespace plumbline::crash

@@ -16,8 +16,13 @@
 
 namespace plumbline::crash {
 
+// For copies of the disk; each page or name takes from 150 bytes to 5 KiB.
+inline constexpr std::uint64_t kPagesOfWork = 200'000;
+inline constexpr std::uint64_t kPagesOfRecovery = 20'000;
+
 // False for a call in $TMPDIR, which a loss of power empties.
 bool is_crash_point(const sim::FileCall& call);
+sim::DiskState without_temporary_files(const sim::DiskState& disk);
 
 // The calls of one run that changed or synced a file, and the disks between them.
 //
@@ -72,6 +77,8 @@ struct CrashedDisk {
   sim::Losses losses;
 };
 CrashedDisk crash_copy(const sim::DiskState& disk, sim::CrashCase lost);
+// `number` is a CrashPoint::disk. None if the disk has no such case.
+std::optional<CrashedDisk> crash_copy_at(const sim::DiskState& disk, std::int64_t number);
 // None if the log has no such point or case.
 std::optional<CrashedDisk> crash_at(CallLog& log, const scenarios::CrashPoint& point);
 

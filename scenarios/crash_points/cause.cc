@@ -28,7 +28,7 @@ class Search {
   Cause run(const CrashedDisk& crashed) {
     CrashCase lost = crashed.lost;
     wrong_ = sim::hash_files(crashed.disk);
-    if (is_wrong({})) return {.unsafe_since = find_first_wrong_point() - 1};
+    if (is_wrong({})) return {.unsafe_since = find_first_wrong_point(point_) - 1};
     // A lost change takes the sizes with it that came later. Their files may be the true cause.
     if (lost.changes_from != UINT64_MAX) {
       const CrashCase bytes_only{.files = lost.files.empty() ? files_in(crashed) : lost.files};
@@ -39,6 +39,10 @@ class Search {
     Cause cause;
     if (lost.changes_from != UINT64_MAX) blame_change(lost, cause);
     if (!lost.files.empty()) blame_write(lost, cause);
+    // A write that only completes a step, as after O_TRUNC, is too late even if a sync follows.
+    const std::size_t write = cause.lost_write.value_or(0);
+    if (log_.points()[write].acks == log_.points()[point_].acks && is_wrong_at(write))
+      return {.unsafe_since = find_first_wrong_point(write) - 1};
     return cause;
   }
 
@@ -46,21 +50,22 @@ class Search {
   bool is_wrong(const CrashCase& lost) {
     const CrashedDisk crashed = crash_copy(*disk_, lost);
     return sim::hash_files(crashed.disk) == wrong_ ||
-           (is_wrong_ && is_wrong_(crashed.disk, log_.points()[point_].acks));
+           (is_wrong_ && is_wrong_(crashed.disk, point_));
   }
 
   // The disk before the first call is right: that is the preflight, or the case of this recovery.
-  std::size_t find_first_wrong_point() {
-    const auto is_wrong_at = [this](std::size_t point) {
-      std::vector<std::size_t> next;
-      for (std::size_t before = point; before-- > 0 && next.size() < 64;) next.push_back(before);
-      const auto disk = is_wrong_ && point > 0 ? log_.disk_at(point, next) : nullptr;
-      return disk && is_wrong_(crash_copy(*disk, {}).disk, log_.points()[point].acks);
-    };
-    std::size_t wrong = point_;
+  bool is_wrong_at(std::size_t point) {
+    std::vector<std::size_t> next;
+    for (std::size_t before = point; before-- > 0 && next.size() < 64;) next.push_back(before);
+    const auto disk = is_wrong_ && point > 0 ? log_.disk_at(point, next) : nullptr;
+    return disk && is_wrong_(crash_copy(*disk, {}).disk, point);
+  }
+
+  std::size_t find_first_wrong_point(std::size_t wrong) {
     std::size_t step = 1;
     for (; step < wrong && is_wrong_at(wrong - step); step += step / 2 + 1) wrong -= step;
-    return bisect(wrong - std::min(step, wrong), wrong, is_wrong_at);
+    return bisect(wrong - std::min(step, wrong), wrong,
+                  std::bind_front(&Search::is_wrong_at, this));
   }
 
   std::vector<CrashCase::Bytes> files_in(const CrashedDisk& crashed) const {

@@ -18,8 +18,8 @@ struct Cause {
   std::optional<sim::Losses::Bytes> lost_bytes;  // of the file of that write, if it has a name
 };
 
-// Whether a disk is wrong for these acknowledgements.
-using IsWrong = std::function<bool(const sim::DiskState&, std::uint64_t acks)>;
+// Whether a disk is wrong for the acknowledgements of this point.
+using IsWrong = std::function<bool(const sim::DiskState&, std::size_t point)>;
 
 // Takes back parts of the loss, for as long as the disk stays wrong. Without `is_wrong`, it blames
 // the first loss of each sort. REQUIRES: `crashed` is a wrong disk of this point.

@@ -5,6 +5,7 @@
 
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/run_option.h"
+#include "scenarios/cli/server_options.h"
 #include "scenarios/cli/shared_options.h"
 #include "scenarios/commands/command_system.h"
 
@@ -21,6 +22,10 @@ struct CrashArguments {
 };
 
 Result<scenarios::Scenario> scenario_of(const CrashArguments& given) {
+  if (given.run.empty() || given.check.empty()) {
+    return Error{Errc::kInvalid, std::string(given.run.empty() ? "--run" : "--check") +
+                                     " is required; give --run with --check, or --server"};
+  }
   scenarios::Scenario scenario = commands::command_scenario("crash", given.run, given.seconds);
   scenarios::ServerSpec& spec = *scenario.program->server;
   spec.setup = given.setup;
@@ -37,14 +42,12 @@ void add_crash(CLI::App& app, Program& program) {
   CLI::App* const command = app.add_subcommand(
       "crash", "Check each disk that a loss of power could leave while a program writes files");
   command->add_option("--run", given->run, "shell command that writes files, in $DATA or here")
-      ->check(is_shell_line())
-      ->required();
+      ->check(is_shell_line());
   command
       ->add_option("--check", given->check,
                    "shell command that recovers and judges the files; it reads what --run had "
                    "printed, and fails by its exit status")
-      ->check(is_shell_line())
-      ->required();
+      ->check(is_shell_line());
   command->add_option("--setup", given->setup, "shell command that runs first, and is not crashed")
       ->check(is_shell_line());
   command->add_flag("--fail-calls", given->fails_calls,
@@ -56,10 +59,19 @@ void add_crash(CLI::App& app, Program& program) {
       ->capture_default_str();
   command
       ->add_option(all_names_of("--time"), given->seconds,
-                   "simulated seconds after which a command counts as hung")
+                   "simulated seconds after which a command counts as hung; with --server, those "
+                   "for which the clients work (default: 1)")
       ->check(CLI::Range(1, 86'400))
       ->capture_default_str();
-  make_front_of_crash(*command, program, [given] { return scenario_of(*given); });
+  const auto of_server = add_crashed_server_options(*command);
+  command->get_option("--server")->excludes("--run", "--check", "--setup");
+  make_front_of_crash(*command, program, [=]() -> Result<scenarios::Scenario> {
+    if (command->count("--server") == 0) return scenario_of(*given);
+    if (!given->fails_calls) return of_server();
+    return Error{Errc::kInvalid,
+                 "--fail-calls is not possible with --server; use sim --server --faults "
+                 "disk-write-error,disk-sync-error,disk-full,power-loss"};
+  });
 }
 
 }  // namespace plumbline::cli

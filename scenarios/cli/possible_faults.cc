@@ -95,6 +95,10 @@ Status check_simulated_faults(const scenarios::Systems& systems, const Scenario&
       return refuse_faults(scenario, "without a supervisor", {FaultKind::kPreempt},
                            "it needs sim --server, or sim --bin without --lockstep");
     }
+    if (kinds.contains(FaultKind::kCrashAtCall)) {
+      return refuse_faults(scenario, "without an unchanged server", {FaultKind::kCrashAtCall},
+                           "it needs sim --server");
+    }
     if (scenario.has_server() && !kinds.empty())
       return refuse_faults(scenario, "with this server", kinds,
                            "remove them, or see in any-server.md which functions they need");

@@ -104,8 +104,8 @@ Result<std::vector<Scenario>> suite_of_options(ServerArguments given) {
   scenario.program->server->pacing = plan->pacing;
   using enum scenarios::FaultKind;
   if (!given.run.names_faults)
-    scenario.program->server->occasional_faults = {kDiskSyncError, kDiskWriteError, kDiskFull,
-                                                   kDiskSlow,      kClockStep,      kPreempt};
+    scenario.program->server->occasional_faults = {
+        kDiskSyncError, kDiskWriteError, kDiskFull, kDiskSlow, kClockStep, kPreempt, kCrashAtCall};
   if (!plan->kinds.empty()) scenario.swarm.emplace();
   for (const scenarios::Fault& one : plan->kinds) {
     if (one.only.empty()) scenario.swarm->kinds.push_back(one.kind);
@@ -148,6 +148,34 @@ Result<std::vector<Scenario>> suite_of_files(const Program& program, const Serve
   return suite;
 }
 
+Status check_printable(const ServerArguments& given) {
+  const scenarios::ProgramSpec named = server_program(given);
+  const std::string all = named.command.front() + " in " + named.folder;
+  if (for_terminal(all) == all) return {};
+  return Error{Errc::kInvalid, for_terminal(all) + " is not printable UTF-8; use another name"};
+}
+
+Result<Scenario> scenario_of_crash_points(const CLI::App& crash, ServerArguments given) {
+  if (const Status good = check_printable(given); !good) return good.error();
+  crash.get_option("--file-system")->results(given.file_system);
+  if (crash.count("--time") > 0) crash.get_option("--time")->results(given.seconds);
+  given.run.names_workload = crash.count("--workload") > 0;
+  given.run.names_nodes = crash.count("--nodes") > 0;
+  given.run.faults.clear();
+  given.run.names_faults = true;
+  const Result<std::vector<Scenario>> suite = suite_of_options(given);
+  if (!suite) return suite.error();
+  Scenario scenario = suite->front();
+  scenario.program->server->pacing.reset();
+  scenario.program->server->crash.emplace();
+  // An answer reaches its client before the next sync ends, so that the point before this sync has
+  // that acknowledgement. And requests arrive during a sync, as a group commit needs.
+  scenario.network = {.latency_us = 50, .slow_ppm = 0};
+  scenario.disk.write_us = 50;
+  scenario.disk.sync_us = 10'000;
+  return scenario;
+}
+
 Result<std::vector<Scenario>> suite_of(const CLI::App& sim, const Program& program,
                                        ServerArguments given,
                                        const std::vector<std::string>& paths) {
@@ -163,10 +191,7 @@ Result<std::vector<Scenario>> suite_of(const CLI::App& sim, const Program& progr
     return Error{Errc::kInvalid, "--file-system requires --server or --launch"};
   }
   std::ranges::replace(given.launch, '\n', ' ');
-  const scenarios::ProgramSpec named = server_program(given);
-  if (const std::string all = named.command.front() + " in " + named.folder;
-      for_terminal(all) != all)
-    return Error{Errc::kInvalid, for_terminal(all) + " is not printable UTF-8; use another name"};
+  if (const Status good = check_printable(given); !good) return good.error();
   if (const Status read = read_shared_options(sim, given); !read) return read.error();
   return has_options ? suite_of_options(given) : suite_of_files(program, given, paths);
 }
@@ -185,7 +210,7 @@ Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
         {"--clients", "5, and a reader for each node"},
         {"--faults",
          "partition,kill,pause,power-loss,power-loss-all, and in some seeds "
-         "disk-sync-error,disk-write-error,disk-full,disk-slow,clock-step,preempt"},
+         "disk-sync-error,disk-write-error,disk-full,disk-slow,clock-step,preempt,crash-at-call"},
         {"--fault-interval", "up to 3.5"}}) {
     CLI::Option* const option = sim.get_option(name);
     const std::string of_nodes = option->get_default_str();
@@ -210,6 +235,32 @@ Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
   return [&sim, &program, given](const std::vector<std::string>& paths) {
     return suite_of(sim, program, *given, paths);
   };
+}
+
+std::function<Result<Scenario>()> add_crashed_server_options(CLI::App& crash) {
+  // Each disk repeats the run up to its point, so that run is small.
+  const auto given = std::make_shared<ServerArguments>(
+      ServerArguments{.seconds = 1, .run = {.nodes = 1, .rate = 20, .client_count = "3"}});
+  const std::string usual_group = crash.option_defaults()->get_group();
+  crash.option_defaults()->group(kServerGroup);
+  crash.add_option("--server", given->script,
+                   "script of any server, in place of --run and --check");
+  const auto add = [&](const char* name, auto& value, const char* text) {
+    return crash.add_option(all_names_of(name), value, text)
+        ->needs("--server")
+        ->capture_default_str();
+  };
+  ServerRun& run = given->run;
+  add("--workload", run.workload, "as for sim --server");
+  add("--nodes", run.nodes, "number of nodes; the first one loses power")->check(CLI::Range(1, 15));
+  add("--clients", run.client_count, "number of clients");
+  add("--keys", run.keys, "number of keys")->check(CLI::Range(1, 100'000));
+  add("--rate", run.rate, "operations a second of all clients")
+      ->check(CLI::Range(1, 100'000))
+      ->default_str("20");
+  add_promise_options(crash, given->level, given->may_lose_writes);
+  crash.option_defaults()->group(usual_group);
+  return [&crash, given] { return scenario_of_crash_points(crash, *given); };
 }
 
 }  // namespace plumbline::cli

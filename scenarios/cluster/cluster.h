@@ -136,6 +136,8 @@ class Cluster {
   virtual void pause_client(std::uint32_t /*client*/, bool /*begins*/) {}
   virtual void set_own_fault(const Fault& /*fault*/, NodeId /*node*/, bool /*begins*/) {}
   virtual bool has_own_fault_struck(const Fault& /*fault*/) const { return false; }
+  // For `crash-at-call`, which only simulated hosts make. `struck` gets the node that is crashing.
+  virtual void crash_at_call(const Fault& /*fault*/, UniqueFunction<void(NodeId)> /*struck*/) {}
 
   // For the trace and the report: a fault of the scenario struck or ended.
   virtual void fault_started(const Fault& fault) = 0;

@@ -28,6 +28,7 @@ Scenario draw_paced(Scenario scenario, KeyedRandom& random) {
   scenario = with_paced_faults(std::move(scenario), kinds, *server.pacing, server.knows_leader,
                                random.seed());
   add_occasional_faults(scenario, random);
+  add_crashes_at_calls(scenario, random);
   return scenario;
 }
 

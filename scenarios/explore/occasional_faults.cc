@@ -1,6 +1,7 @@
 #include "scenarios/explore/occasional_faults.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 #include <vector>
 
@@ -20,10 +21,18 @@ constexpr std::int64_t kSlowPercent = 20'000;
 
 Key occasional_key(const char* what) { return Key("swarm.occasional", what); }
 
+// In exactly `seeds` of each five.
+bool is_on(const char* what, std::uint64_t seed, std::uint64_t seeds) {
+  constexpr std::uint64_t kRound = 5;
+  KeyedRandom of_round((seed - 1) / kRound);
+  return (seed + of_round.below(occasional_key(what), kRound)) % kRound < seeds;
+}
+
 std::vector<FaultKind> draw_kinds(const std::vector<FaultKind>& allowed, KeyedRandom& random) {
   std::vector<FaultKind> on;
   for (const FaultKind kind : allowed) {
-    if (kind == kPreempt || !is_occasionally_on(kind, random.seed())) continue;
+    if (kind == kPreempt || kind == kCrashAtCall || !is_occasionally_on(kind, random.seed()))
+      continue;
     const std::uint64_t place = random.below(occasional_key(name_of(kind)), on.size() + 1);
     on.insert(on.begin() + static_cast<std::ptrdiff_t>(place), kind);
   }
@@ -64,9 +73,7 @@ std::int64_t draw_amount(FaultKind kind, KeyedRandom& random, const Key& key) {
 }  // namespace
 
 bool is_occasionally_on(FaultKind kind, std::uint64_t seed) {
-  constexpr std::uint64_t kRound = 5;
-  KeyedRandom of_round((seed - 1) / kRound);
-  return (seed + of_round.below(occasional_key(name_of(kind)), kRound)) % kRound < 2;
+  return is_on(name_of(kind), seed, 2);
 }
 
 void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
@@ -104,6 +111,43 @@ void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
     const Duration excess = end - faults_end(drawn);
     if (excess.ns > 0) drawn.duration_ms += excess.ns / 1'000'000 + 1 + pacing.interval_ms.low;
   }
+}
+
+void add_crashes_at_calls(Scenario& drawn, KeyedRandom& random) {
+  struct Place {
+    const char* only;
+    std::uint64_t seeds;  // of five
+    int faults;
+  };
+  // A start that is cut short costs less than a restart under load.
+  constexpr Place kPlaces[] = {{kInFirstStart, 4, 1}, {kInRecovery, 2, 2}, {"", 3, 2}};
+  const bool is_named = std::ranges::count(drawn.faults, kCrashAtCall, &Fault::kind) > 0;
+  if (!is_named && std::ranges::count(drawn.program->server->occasional_faults, kCrashAtCall) == 0)
+    return;
+  if (!is_named) drawn.drawn_kinds.push_back(kCrashAtCall);
+  std::uint32_t id = 0;
+  for (Fault& fault : drawn.faults) {
+    id = std::max(id, fault.id);
+    fault.insists = fault.insists || fault.kind == kCrashAtCall;
+  }
+  std::vector<std::uint32_t> all(static_cast<std::size_t>(drawn.cluster.nodes.low));
+  std::iota(all.begin(), all.end(), 1);
+  std::vector<Fault> added;
+  for (const auto& [only, seeds, faults] : kPlaces) {
+    for (int i = 0; i < faults && (is_named || is_on(only, random.seed(), seeds)); ++i) {
+      const Key key = occasional_key("fault").with(++id);
+      added.push_back(
+          {.id = id,
+           .kind = kCrashAtCall,
+           .duration = milliseconds(1 + static_cast<std::int64_t>(random.below(key, 100))),
+           .nodes = all,
+           .only = only});
+      // Otherwise the node that starts first would always be the one.
+      if (added.back().only == kInFirstStart)
+        added.back().nodes = {all[random.below(key.of("swarm.node"), all.size())]};
+    }
+  }
+  drawn.faults.insert(drawn.faults.begin(), added.begin(), added.end());
 }
 
 }  // namespace plumbline::scenarios

@@ -24,4 +24,9 @@ bool is_occasionally_on(FaultKind kind, std::uint64_t seed);
 // REQUIRES: the scenario is drawn, and its server has a pacing.
 void add_occasional_faults(Scenario& drawn, KeyedRandom& random);
 
+// Adds faults of the kind `crash-at-call` that wait beside the others for a rare call: in the first
+// start, in a recovery, and while a node serves. Some seeds get them if the kind is occasional, and
+// all seeds if the paced faults have it. Those then take any call. REQUIRES: the same.
+void add_crashes_at_calls(Scenario& drawn, KeyedRandom& random);
+
 }  // namespace plumbline::scenarios

@@ -21,6 +21,10 @@ bool takes_what_comes(const Fault& fault) {
   return needs_moments(fault) && (fault.trigger ? fault.trigger->probe : fault.only).empty();
 }
 
+bool is_of_first_start(const Fault& fault) {
+  return fault.kind == FaultKind::kCrashAtCall && fault.only == kInFirstStart;
+}
+
 }  // namespace
 
 Nemesis::Nemesis(Cluster& cluster, const std::vector<Fault>& faults)
@@ -30,7 +34,15 @@ Nemesis::Nemesis(Cluster& cluster, const std::vector<Fault>& faults)
 
 void Nemesis::arm() {
   start_ = cluster_.now();
-  for (std::size_t i = 0; i < plan_.size(); ++i) schedule(i);
+  for (std::size_t i = 0; i < plan_.size(); ++i) {
+    if (!is_of_first_start(plan_[i].fault)) schedule(i);
+  }
+}
+
+void Nemesis::arm_first_start() {
+  for (std::size_t i = 0; i < plan_.size(); ++i) {
+    if (is_of_first_start(plan_[i].fault)) schedule(i);
+  }
 }
 
 void Nemesis::replan(const std::vector<Fault>& faults) {
@@ -101,7 +113,7 @@ void Nemesis::come_due(std::size_t index) {
                        [this, index] { come_due(index); });
   }
   if (fault.await_recovery_ms) return await(Wait::kRecovery, index);
-  fault.trigger ? await_trigger(index) : begin(index);
+  await_moment(index);
 }
 
 // Because what it waits for has happened, or because it has reached its limit.
@@ -133,13 +145,25 @@ void Nemesis::await(Wait wait, std::size_t index) {
     return cluster_.at(cluster_.now() + kAgainAfter, [this, wait, index] { await(wait, index); });
   if (is_before && fault.trigger) return await_trigger_briefly(index);
   end_wait();
-  if (is_before) return begin(index);
+  if (is_before) return await_moment(index);
   cluster_.at(cluster_.now() + fault.duration, [this, index] { end(index); });
 }
 
 void Nemesis::end_wait() {
   postponed_ = postponed();
   wait_.reset();
+}
+
+// Later faults do not wait for this one.
+void Nemesis::await_moment(std::size_t index) {
+  if (plan_[index].fault.trigger) return await_trigger(index);
+  if (plan_[index].fault.kind != FaultKind::kCrashAtCall) return begin(index);
+  plan_[index].awaits_trigger = true;
+  cluster_.crash_at_call(plan_[index].fault, [this, index](NodeId node) {
+    plan_[index].awaits_trigger = false;
+    plan_[index].fault.nodes = {node.value};
+    begin(index);
+  });
 }
 
 // Later faults wait for this one, so it also begins if its moment does not come.

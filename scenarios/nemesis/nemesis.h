@@ -29,6 +29,8 @@ class Nemesis {
   // enabled (the key "fault.enabled" with its id), so that whoever shrinks the run can take it
   // away.
   void arm();
+  // Where arm() comes only when the nodes are ready: schedules the faults of their first start.
+  void arm_first_start();
   // Replaces the faults that begin after now by those of `faults` that do. All are scheduled anew,
   // so the order of events does not show which of them were planned from the start.
   // REQUIRES: each id means the same fault as before, or is new and comes after the known ones.
@@ -73,6 +75,7 @@ class Nemesis {
   void await(Wait wait, std::size_t index);
   bool is_over(Wait wait, const Fault& fault);
   void end_wait();
+  void await_moment(std::size_t index);
   void await_trigger(std::size_t index);
   void await_trigger_briefly(std::size_t index);
   void begin(std::size_t index);

@@ -86,6 +86,8 @@ constexpr NemesisEntry kProcessNemeses[] = {
     {FaultKind::kKill, start_death<Death::kKill>},
     {FaultKind::kTerminate, start_death<Death::kInGoodOrder>},
     {FaultKind::kKillInDiskCall, start_death_in_disk_call, died_in_disk_call},
+    // The cluster has crashed the node already, so this only holds it down.
+    {FaultKind::kCrashAtCall, start_death<Death::kKill>},
     {FaultKind::kPowerLoss, start_death<Death::kPowerLoss>},
     {FaultKind::kKillAll, start_death_of_all<Death::kKill>},
     {FaultKind::kPowerLossAll, start_death_of_all<Death::kPowerLoss>},

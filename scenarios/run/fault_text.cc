@@ -20,6 +20,9 @@ std::string describe_amount(const Fault& fault) {
   const std::string unit = shape_of(fault.kind).amount;
   const std::string number = std::to_string(fault.amount);
   if (fault.kind == FaultKind::kOwn) return fault.only;
+  if (fault.kind == FaultKind::kCrashAtCall)
+    return fault.only +
+           (fault.amount == 0 ? "" : (fault.only.empty() ? "call " : ", call ") + number);
   if (unit.empty()) return {};
   if (unit.starts_with("0: ")) {  // "0: one choice; 1: another"
     const std::size_t choice = unit.find(number + ": ");
@@ -55,6 +58,7 @@ std::string describe_extent(const Fault& fault, const Scenario& scenario) {
 std::string describe_meeting(const Fault& fault, const std::vector<std::string>& met) {
   constexpr std::size_t kNamesMax = 3;
   if (met.empty()) return {};
+  if (fault.kind == FaultKind::kCrashAtCall) return met.front();
   if (fault.trigger) {
     const Duration delay = fault.trigger->delay;
     const char* who = fault.nodes.size() != 1  ? "a node"

@@ -19,6 +19,8 @@ void count(Outcomes& outcomes, checker::Outcome outcome) {
 
 const char* advice_for_effect(FaultKind kind) {
   if (kind == FaultKind::kPreempt) return "it needs a node with a second thread or process";
+  if (kind == FaultKind::kCrashAtCall)
+    return "it needs a node that changes or syncs a file while no other fault is in force";
   switch (family_of(kind)) {
     case FaultFamily::kDisk:
       return "it needs a node that has data and uses its disk meanwhile, so add operations, or "

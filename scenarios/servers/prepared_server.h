@@ -22,6 +22,8 @@ struct PreparedServer {
   // Of the nodes whose setup() has run already, and how long that took.
   std::map<NodeId, sim::DiskState> disks = {};
   Duration setup_time = {};
+  // CallCounts::ranks() of each node's first start in the preflight.
+  std::map<NodeId, std::uint64_t> start_ranks = {};
   // Hashes of what the programs have got from the machine so far: files, and variables.
   std::map<std::string, std::uint64_t> inputs = {};
 

@@ -22,10 +22,12 @@ constexpr std::int64_t kStoreObserverDriftPpm = -800'000;
 }  // namespace
 
 ServerCluster::ServerCluster(const scenarios::System& system, const scenarios::Scenario& scenario,
-                             sim::Options options, std::shared_ptr<const PreparedServer> server)
+                             sim::Options options, std::shared_ptr<const PreparedServer> server,
+                             std::optional<CrashRun> crash_run)
     : SimCluster(system, scenario, std::move(options)),
       server_(std::move(server)),
-      script_system_(harness::server_system(file(), kLogFolder)) {
+      script_system_(harness::server_system(file(), kLogFolder)),
+      crash_run_(std::move(crash_run)) {
   recorder().umpire() = nullptr;
   for (const NodeId node : nodes()) nodes_state_[node];
 }
@@ -56,6 +58,7 @@ Status ServerCluster::open_hosts() {
     encounters_->note_clock_read(host, is_wall_clock);
   };
   options.has_unread_damage = [this](NodeId host) { return encounters_->has_unread_damage(host); };
+  options.before_file_call = std::bind_front(&ServerCluster::before_file_call, this);
   const auto hosts = hosts::Hosts::open(simulation(), std::move(options));
   if (!hosts) return hosts.error();
   commands_ = std::make_shared<HostCommands>(
@@ -105,6 +108,7 @@ void ServerCluster::start_everything() {
   start_observers();
   begin_run();
   insert_prepared_disks();
+  nemesis_->arm_first_start();
   for (const NodeId node : nodes()) SimCluster::start(node);
   watch();
 }
@@ -116,6 +120,7 @@ std::unique_ptr<Node> ServerCluster::make_node(World& world) {
   state.started = now();
   state.has_ended = false;
   state.on_orderly_end = {};
+  begin_counting(node);
   harness::ChildOptions command =
       server_->command(node, std::string(harness::kSetUp) + harness::kStart);
   command.environment = script_->variables_of(node);
@@ -140,7 +145,7 @@ std::unique_ptr<Node> ServerCluster::make_client(const scenarios::Workload& work
 bool ServerCluster::can(FaultKind kind) const {
   using enum FaultKind;
   if (kind == kLeaderHunt && !has_script_clients()) return system().has_raft_settings;
-  if (kind == kPreempt) return true;
+  if (kind == kPreempt || kind == kCrashAtCall) return true;
   if (kind == kClientPause) return has_script_clients();
   if (const std::optional<bool> by_script = file().can_make(kind)) return *by_script;
   return SimCluster::can(kind) && kind != kStaleRead && kind != kDuplicate && kind != kWipe &&

@@ -11,8 +11,11 @@
 #include "real/asio/loop.h"
 #include "real/harness/hosts/extra_logs.h"
 #include "real/harness/server/script_run.h"
+#include "scenarios/crash_points/call_log.h"
+#include "scenarios/crash_points/finding.h"
 #include "scenarios/run/encounters.h"
 #include "scenarios/run/sim_cluster.h"
+#include "scenarios/servers/call_counts.h"
 #include "scenarios/servers/host_commands.h"
 #include "scenarios/servers/prepared_server.h"
 
@@ -21,6 +24,21 @@ namespace plumbline::servers {
 using scenarios::Fault;
 using scenarios::FaultKind;
 
+// The node whose crash points `plumbline crash` checks.
+inline constexpr NodeId kCrashedNode{1};
+
+// What one run does about them. It has no other faults, and is the same up to its first point.
+struct CrashRun {
+  using Points = std::vector<scenarios::CrashPoint>;
+
+  Points points = {};
+  const sim::DiskState* disk = nullptr;  // if any, the last point leaves it in place of its own
+  // If any, it gets the calls after the last point: those of the work, or of the recovery.
+  crash::CallLog* log = nullptr;
+  // For a run that has failed after these points.
+  std::function<std::optional<crash::Finding>(const Points&)> explain = {};
+};
+
 // Unchanged servers on simulated hosts. A host stays up when its server ends by itself.
 //
 // This class supplies the processes and the evidence of faults. harness::ScriptRun has the phases,
@@ -28,7 +46,8 @@ using scenarios::FaultKind;
 class ServerCluster final : public scenarios::SimCluster {
  public:
   ServerCluster(const scenarios::System& system, const scenarios::Scenario& scenario,
-                sim::Options options, std::shared_ptr<const PreparedServer> server);
+                sim::Options options, std::shared_ptr<const PreparedServer> server,
+                std::optional<CrashRun> crash_run = {});
   ~ServerCluster() override;
 
   // Runs until the faults would begin. Errors: kInvalid, with what the user has to correct.
@@ -62,6 +81,14 @@ class ServerCluster final : public scenarios::SimCluster {
   std::uint64_t damages(NodeId node) const override;
   void end_mistake(NodeId node, bool undo) override;
 
+  // -- server_crashes.cc
+  void crash_at_call(const Fault& fault, UniqueFunction<void(NodeId)> struck) override;
+  // For PreparedServer::start_ranks, after the preflight.
+  std::map<NodeId, std::uint64_t> start_ranks() const;
+
+  // -- server_crash_points.cc
+  const sim::DiskState* crashed_disk() const override { return crashed_ ? &*crashed_ : nullptr; }
+
   // -- server_phases.cc
   bool take_over_phases(scenarios::Nemesis& nemesis,
                         const std::function<void()>& end_faults) override;
@@ -87,9 +114,7 @@ class ServerCluster final : public scenarios::SimCluster {
   }
   checker::CheckResult check_history(const checker::CheckOptions& options) const override;
   void add_to(scenarios::RunResult& result) const override;
-  void revise_faults(scenarios::RunResult& result) const override {
-    if (run_) run_->count_evidence(result);
-  }
+  void revise_faults(scenarios::RunResult& result) const override;
   void revise_verdict(scenarios::RunResult& result) const override;
   std::map<std::string, std::string> further_files() const override;
 
@@ -103,6 +128,18 @@ class ServerCluster final : public scenarios::SimCluster {
     UniqueFunction<void()> on_orderly_end;  // if it was asked to end
     std::uint64_t truncations = 0;
     harness::ExtraLogs logs;
+    CallCounts calls;
+    bool is_set_up = false;  // the script's setup() has ended, and its files are durable
+    bool is_starting = true;
+    // CallCounts::ranks() of its latest complete start, and of this one.
+    std::uint64_t start_ranks = 0;
+    std::uint64_t ranks_so_far = 0;
+    std::uint64_t picked_rank = 0;  // at which a fault may strike this start
+  };
+  struct WaitingCrash {
+    Fault fault;
+    TrueTime since;
+    UniqueFunction<void(NodeId)> struck;
   };
 
   const harness::ServerFile& file() const { return server_->file; }
@@ -131,6 +168,17 @@ class ServerCluster final : public scenarios::SimCluster {
   std::optional<std::string> choose_file(NodeId node, const Key& which);
   void note_write(NodeId node, const std::string& path);
 
+  void begin_counting(NodeId node);
+  void before_file_call(NodeId node, const sim::FileCall& call);
+  bool may_crash(NodeId node, const WaitingCrash& crash) const;
+  bool picks(NodeId node, const Fault& fault, const CallCounts::Counted& call);
+
+  // `next` is null at the end of the work, or of the recovery.
+  void reach_crash_point(const sim::FileCall* next);
+  void watch_crash_points();
+  void lose_power_at(const scenarios::CrashPoint& point);
+  void judge_crash_point(scenarios::RunResult& result) const;
+
   void begin_run();
   void watch();
   bool is_awaited(NodeId node) const;
@@ -149,6 +197,13 @@ class ServerCluster final : public scenarios::SimCluster {
   std::function<void()> end_faults_;
   std::unique_ptr<harness::ScriptRun> run_;          // null until the hosts are open
   std::optional<scenarios::Encounters> encounters_;  // likewise
+  std::vector<WaitingCrash> waiting_crashes_;
+  std::map<std::uint32_t, std::string> crash_texts_;  // by the id of the fault
+  const std::optional<CrashRun> crash_run_;
+  std::size_t points_passed_ = 0;          // of crash_run_
+  std::optional<std::int64_t> calls_ = 0;  // since the last of those; none after the end
+  std::optional<sim::DiskState> crashed_;  // as that point has left it
+  mutable std::string crash_json_;         // set by the verdict
   bool is_interrupted_ = false;
   std::optional<programs::Failure> failure_;
 };

@@ -66,6 +66,7 @@ void ServerCluster::watch() {
                         commands_->add_output(host, kLogFolder + ("/" + name) + ".log", bytes);
                       });
   }
+  if (crash_run_) watch_crash_points();
   const Phase before = run_->phase();
   run_->step();
   if (before != Phase::kFaults && run_->phase() == Phase::kFaults) simulation().tell(kFaultsBegin);

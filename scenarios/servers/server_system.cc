@@ -1,6 +1,7 @@
 #include "scenarios/servers/server_system.h"
 
 #include <algorithm>
+#include <list>
 #include <map>
 #include <memory>
 #include <tuple>
@@ -9,8 +10,10 @@
 #include "real/harness/server/own_workload.h"
 #include "real/harness/server/script_fit.h"
 #include "real/harness/server/server_system.h"
+#include "scenarios/explore/swarm.h"
 #include "scenarios/programs/trial_start.h"
 #include "scenarios/run/sim_run.h"
+#include "scenarios/servers/recorded_server.h"
 #include "scenarios/servers/server_cluster.h"
 #include "scenarios/servers/variables.h"
 #include "scenarios/workload/generated_client.h"
@@ -20,6 +23,17 @@ namespace {
 
 using scenarios::Scenario;
 using scenarios::System;
+
+std::string problem_of_crash_points(const Scenario& scenario) {
+  const scenarios::CrashSpec& spec = *scenario.program->server->crash;
+  if (spec.fails_calls || spec.failing_call || spec.points.size() > 2)
+    return "/program/server/crash: a server takes only up to two points, and no failing call";
+  KeyedRandom random(1);
+  if (scenario.system != kScriptSystem || scenario.swarm || !scenario.faults.empty() ||
+      draw(scenario, random) != scenario)
+    return "/program/server/crash: needs the clients of a script, and neither faults nor ranges";
+  return {};
+}
 
 // "/path: what", or empty.
 std::string problem_of_server(const Scenario& scenario) {
@@ -41,7 +55,7 @@ std::string problem_of_server(const Scenario& scenario) {
   const auto& pacing = scenario.program->server->pacing;
   if (pacing && scenario.swarm && !scenario.faults.empty())
     return "/faults: are not possible beside a paced swarm; remove one of the two";
-  return {};
+  return scenario.has_crash_points() ? problem_of_crash_points(scenario) : "";
 }
 
 // Prepares each server once. The process of a seed inherits that.
@@ -77,6 +91,7 @@ class Preparations {
     // The server may need something that its setup has left outside of the disk.
     if (!entry.works && entry.server->file.text().find("setup") != std::string::npos) {
       entry.server->disks.clear();
+      entry.server->start_ranks.clear();
       try_out(scenario, entry);
     }
     return known_[name] = entry;
@@ -109,7 +124,17 @@ class Preparations {
       program.server->knows_leader =
           system_.has_raft_settings || entry->server->file.knows_leader();
     }
-    return {};
+    const bool needs_plan = scenario.has_crash_points() && !program.server->crash->is_drawn();
+    return needs_plan ? recording_of(scenario).record() : Status();
+  }
+
+  // REQUIRES: complete() has accepted the scenario, which has crash points.
+  RecordedServer& recording_of(Scenario scenario) {
+    scenario.program->server->crash.emplace();
+    const auto known = std::ranges::find(recordings_, scenario, &RecordedServer::scenario);
+    if (known != recordings_.end()) return *known;
+    return recordings_.emplace_back(system_, scenario,
+                                    of(scenario, scenario.cluster.nodes.low)->server);
   }
 
  private:
@@ -144,10 +169,12 @@ class Preparations {
                           entry.server);
     entry.works = cluster.run_preflight();
     entry.inputs = cluster.inputs();
+    entry.server->start_ranks = cluster.start_ranks();
   }
 
   const System system_;
   std::map<Name, Entry> known_;
+  std::list<RecordedServer> recordings_;
 };
 
 // A swarm adds these by itself, but they need marks and hooks in the node.
@@ -171,9 +198,14 @@ System with_servers(System store) {
                            const System& self, const Scenario& scenario,
                            sim::Options options) -> std::unique_ptr<scenarios::SimCluster> {
     if (!scenario.program) return usual(self, scenario, std::move(options));
+    if (scenario.has_crash_points())
+      return preparations->recording_of(scenario).make_cluster(self, scenario, std::move(options));
     const auto entry = preparations->of(scenario, scenario.cluster.nodes.low);
     PLUMB_ASSERT(entry.ok(), entry.error().detail);
     return std::make_unique<ServerCluster>(self, scenario, std::move(options), entry->server);
+  };
+  store.draw_crash = [preparations](const Scenario& scenario, std::uint64_t seed) {
+    return preparations->recording_of(scenario).draw(seed);
   };
   store.keep_contract = [usual = store.keep_contract](Scenario& drawn) {
     drawn.program ? remove_idle_draws(drawn) : usual(drawn);

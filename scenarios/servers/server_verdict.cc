@@ -29,6 +29,13 @@ checker::CheckResult ServerCluster::check_history(const checker::CheckOptions& o
                                            : SimCluster::check_history(options);
 }
 
+void ServerCluster::revise_faults(RunResult& result) const {
+  if (run_) run_->count_evidence(result);
+  for (scenarios::FaultPeriod& period : result.fault_periods) {
+    if (crash_texts_.contains(period.fault.id)) period.met = {crash_texts_.at(period.fault.id)};
+  }
+}
+
 // The script's check judges a history that is complete, so it runs on the machine.
 void ServerCluster::judge_by_script(RunResult& result) const {
   const scenarios::ProgramSpec& program = *scenario().program;
@@ -61,6 +68,7 @@ void ServerCluster::revise_verdict(RunResult& result) const {
     programs::replace_verdict(result, RunVerdict::kIndeterminate, "vacuous",
                               "the run reached the limit of events; shorten it");
   }
+  if (crash_run_) judge_crash_point(result);
 }
 
 std::map<std::string, std::uint64_t> ServerCluster::inputs() const {
@@ -79,7 +87,9 @@ void ServerCluster::add_to(scenarios::RunResult& result) const {
 }
 
 std::map<std::string, std::string> ServerCluster::further_files() const {
-  return commands_ ? commands_->logs() : std::map<std::string, std::string>();
+  auto files = commands_ ? commands_->logs() : std::map<std::string, std::string>();
+  if (!crash_json_.empty()) files[crash::kCrashFile] = crash_json_;
+  return files;
 }
 
 }  // namespace plumbline::servers

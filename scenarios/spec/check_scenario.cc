@@ -95,10 +95,11 @@ Problem check_server(const Scenario& scenario) {
     const std::string given =
         std::string("/program/server/occasional_faults: \"") + name_of(kind) + "\" ";
     if (!seen.insert(kind).second) return given + "appears twice";
-    if (kind == FaultKind::kPreempt) continue;
+    if (kind == FaultKind::kPreempt || kind == FaultKind::kCrashAtCall) continue;
     if (!fails_calls(kind) && kind != FaultKind::kClockStep && kind != FaultKind::kDiskSlow)
       return given +
-             "is not an error of the disk, disk-slow, clock-step or preempt; use /swarm/kinds";
+             "is not an error of the disk, disk-slow, clock-step, preempt or crash-at-call; "
+             "use /swarm/kinds";
   }
   return {};
 }
@@ -175,7 +176,9 @@ class FaultCheck {
   Problem only() const {
     if (fault_.only.empty() || fault_.kind == FaultKind::kOwn) return {};
     if (shape_.family == FaultFamily::kMoment && fault_.kind != FaultKind::kPreempt) return {};
-    return "/only: " + kind() + " does not support it";
+    if (fault_.kind != FaultKind::kCrashAtCall) return "/only: " + kind() + " does not support it";
+    if (fault_.only == kInFirstStart || fault_.only == kInRecovery) return {};
+    return "/only: " + kind() + " takes \"" + kInFirstStart + "\" or \"" + kInRecovery + "\"";
   }
   Problem failover() const {
     if (!fault_.await_failover_ms || shape_.has(FaultShape::kDeposes)) return {};

@@ -224,6 +224,11 @@ constexpr FaultShape kShapes[] = {
     {kPreempt, "preempt", kMom, Targets::kAny, kSpan, 1, kMillion, "single steps a second",
      "Threads of an unchanged program are stopped between two instructions, and the others run.",
      kOnlyIfNamed},
+    {kCrashAtCall, "crash-at-call", kProc, kNodes, kSpan, 0, kMillion,
+     "number of the call since the node's start, or 0 for a rare one",
+     "A node loses power, or is killed, just before a change or a sync of a file. Only the "
+     "simulator makes it.",
+     kNotSimulated | kTakesDown},
 };
 
 constexpr bool in_order() {
@@ -233,7 +238,7 @@ constexpr bool in_order() {
   return true;
 }
 static_assert(in_order(), "shape_of() indexes by kind");
-static_assert(std::size(kShapes) == static_cast<std::size_t>(kPreempt) + 1);
+static_assert(std::size(kShapes) == static_cast<std::size_t>(kCrashAtCall) + 1);
 
 }  // namespace
 
@@ -289,6 +294,7 @@ bool needs_a_node_up(FaultKind kind) {
   const FaultShape& shape = shape_of(kind);
   if (kind == kPowerLoss || kind == kZoneOutage || may_cost_the_node(kind) || shape.family == kOpr)
     return false;
+  if (kind == kCrashAtCall) return false;  // it waits for a call
   if (kind == kResetConnections || kind == kKillAll) return true;
   return shape.targets == Targets::kNodes && shape.family != FaultFamily::kNetwork;
 }

@@ -309,7 +309,7 @@ void fields(V& v, Fault& s) {
             "first of nodes."});
   v("only", s.only,
     {.doc = "The one mark, or kind of message or call, that the fault affects; or the name of an "
-            "own fault."});
+            "own fault. For crash-at-call: first-start or recovery."});
   v("await_recovery_ms", s.await_recovery_ms,
     {.doc = "Wait this long at most until the cluster has recovered, and postpone later faults.",
      .high = kDayMsMax});
@@ -359,7 +359,8 @@ void fields(V& v, ServerSpec& s) {
   v("own_faults", s.own_faults, {.doc = "Those of the script that a paced swarm adds."});
   v("occasional_faults", s.occasional_faults,
     {.doc = "Kinds with which some seeds of a paced swarm end: errors of the disk, disk-slow, "
-            "and clock-step. Some seeds have `preempt` throughout."});
+            "and clock-step. Some seeds have `preempt` throughout, or "
+            "`crash-at-call`."});
   v("setup", s.setup, {.doc = "Of a plain command: a line for the shell that runs before it."});
   v("check", s.check, {.doc = "Of a plain command: the line that judges the files after a crash."});
   v("crash", s.crash, {.doc = "The seeds number the cases of `plumbline crash`."});

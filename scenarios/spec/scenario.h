@@ -97,6 +97,7 @@ enum class FaultKind {
   kLostAnswer,
   kDiskCallError,
   kPreempt,
+  kCrashAtCall,
 };
 
 enum class FaultFamily {
@@ -129,6 +130,9 @@ struct Trigger {
   friend bool operator==(const Trigger&, const Trigger&) = default;
 };
 
+inline constexpr const char* kInFirstStart = "first-start";
+inline constexpr const char* kInRecovery = "recovery";
+
 // One fault of a drawn scenario. `id` names it in traces, reports and overrides
 // ("fault.enabled/3").
 struct Fault {
@@ -156,6 +160,7 @@ struct Fault {
   std::optional<Trigger> trigger = {};
   // Of FaultFamily::kMoment: the one mark, or kind of message, that it affects. Empty: any.
   // Of FaultKind::kOwn: its name in the script.
+  // Of FaultKind::kCrashAtCall: kInFirstStart or kInRecovery. Empty: while the node serves.
   std::string only = {};
   // Limits of two waits, which postpone all later faults. The fault begins only when the cluster
   // has recovered; its duration begins only when another node leads. After a wait has reached its

@@ -93,5 +93,30 @@ TEST(OccasionalFaults, AreValidAndEndWithALossOfPowerOrWithoutAnyRestart) {
     EXPECT_GT(endings[kind], 10) << name_of(kind);
 }
 
+TEST(OccasionalFaults, CrashesAtCallsComeInTheirShareOfSeedsAndMoveNoOtherFault) {
+  using enum FaultKind;
+  Scenario plain = without_faults(3);
+  plain.swarm = Swarm{.kinds = {kKill, kPause}};
+  plain.program = {.command = {"server.sh"}};
+  plain.program->server = {.pacing = default_pacing(plain, 2), .occasional_faults = {kDiskFull}};
+  Scenario suite = plain;
+  suite.program->server->occasional_faults.push_back(kCrashAtCall);
+  std::map<std::string, std::set<std::uint64_t>> seeds;
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    KeyedRandom random(seed);
+    Scenario drawn = draw_for_server(suite, random);
+    ASSERT_EQ(problem_of(drawn), "") << seed;
+    std::erase_if(drawn.faults, [&](const Fault& fault) {
+      if (fault.kind == kCrashAtCall) seeds[fault.only].insert(seed);
+      return fault.kind == kCrashAtCall;
+    });
+    KeyedRandom again(seed);
+    ASSERT_EQ(drawn.faults, draw_for_server(plain, again).faults) << seed;
+  }
+  EXPECT_EQ(seeds[kInFirstStart].size(), 40U);
+  EXPECT_EQ(seeds[kInRecovery].size(), 20U);
+  EXPECT_EQ(seeds[""].size(), 30U);
+}
+
 }  // namespace
 }  // namespace plumbline::scenarios

@@ -61,7 +61,10 @@ bool ScriptRun::may_start(NodeId node) const {
 }
 
 void ScriptRun::note_restart(NodeId node) {
-  script_.note_start(node);
+  // After a crash in the first start, an operator would repeat the same command. So NODE_RESTARTS
+  // stays 0, and the node has all of START_WITHIN again.
+  if (phase_ == Phase::kStart) began_[Phase::kStart] = now();
+  phase_ == Phase::kStart ? script_.forget(node) : script_.note_start(node);
   world_.clients.all_dead_since.reset();
   NodeState& state = nodes_.at(node);
   state.started = now();

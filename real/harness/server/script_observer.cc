@@ -75,9 +75,13 @@ bool ScriptObserver::has_failed_over(const scenarios::Fault& fault) const {
          (fault.at_leader && !leaders_.was_any_seen());
 }
 
-void ScriptObserver::note_start(NodeId node) {
+void ScriptObserver::forget(NodeId node) {
   seen_.at(node) = {.starts = seen_.at(node).starts + 1};
   leaders_.note_silence(node);
+}
+
+void ScriptObserver::note_start(NodeId node) {
+  forget(node);
   restarts_.insert(node);
 }
 

@@ -60,11 +60,16 @@ class ScriptObserver final : public scenarios::GroupObserver {
   void note_fault();
   // Whether another node has taken over since that fault, the latest, has begun.
   bool has_failed_over(const scenarios::Fault& fault) const;
+  // What its process has answered no longer holds.
+  void forget(NodeId node);
   void note_start(NodeId node);
   std::uint64_t restarts() const { return restarts_.size(); }
   std::size_t node_count() const { return servers_.size(); }
   // setup_cluster() runs, and has a limit of its own.
   bool is_setting_up() const { return is_setting_up_; }
+  bool has_called_setup_cluster() const {
+    return (is_setting_up_ || is_set_up_) && file_.defines("setup_cluster");
+  }
   bool is_member(NodeId node) const { return !removed_.contains(node); }
   // A node may end by itself from the request to remove it until it is a ready member again.
   bool is_moving(NodeId node) const { return moving_.contains(node); }

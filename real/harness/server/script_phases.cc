@@ -195,8 +195,10 @@ void ScriptRun::step() {
 }
 
 void ScriptRun::follow_start() {
-  const bool are_ready =
-      script_.has_recovered() && (world_.store == nullptr || world_.store->has_recovered());
+  const bool has_old_answers = !world_.periods.empty() && world_.store != nullptr &&
+                               calm_since(world_.periods) > now() - kStoreObservedAfter;
+  const bool are_ready = script_.has_recovered() && !has_old_answers &&
+                         (world_.store == nullptr || world_.store->has_recovered());
   if (are_ready && nemesis_ != nullptr) {
     enter(Phase::kPreflight);
     if (world_.store == nullptr) begin_rehearsal(file().declared(), stages_);
@@ -238,7 +240,8 @@ void ScriptRun::follow_preflight() {
 void ScriptRun::follow_faults() {
   if (!idle_since_ && are_idle(world_.slots, world_.recorder)) idle_since_ = now();
   const scenarios::Scenario& scenario = world_.scenario;
-  if (now() < began_[Phase::kFaults] + final_phase_of(scenario) + nemesis_->postponed()) return;
+  const TrueTime end = began_[Phase::kFaults] + final_phase_of(scenario) + nemesis_->postponed();
+  if (now() < end && !skips_faults_) return;
   if (is_paced(scenario)) {
     // The evidence of the last fault needs one more step.
     if (!std::exchange(were_faults_done_, nemesis_->is_done())) return;

@@ -58,6 +58,8 @@ class ScriptRun {
   void lead(scenarios::Nemesis& nemesis) { nemesis_ = &nemesis; }
   // Call it at least every 50 ms.
   void step();
+  // The final phase begins as soon as the preflight has passed.
+  void skip_faults() { skips_faults_ = true; }
   Phase phase() const { return phase_; }
   // When that phase has begun.
   std::optional<TrueTime> began(Phase phase) const;
@@ -176,6 +178,7 @@ class ScriptRun {
   std::map<NodeId, NodeState> nodes_;
   Phase phase_ = Phase::kStart;
   std::map<Phase, TrueTime> began_;
+  bool skips_faults_ = false;
   bool were_faults_done_ = false;       // at the last step
   std::optional<TrueTime> idle_since_;  // when all clients had used up their operations
   std::map<std::string, NodeId> writers_elsewhere_;  // by path

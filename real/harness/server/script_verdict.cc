@@ -157,6 +157,7 @@ std::optional<std::string> describe_unaccounted(const checker::History& history)
 
 bool is_of_disk(scenarios::FaultKind kind) {
   return shape_of(kind).evidence == Evidence::kWrittenData || may_cost_the_node(kind) ||
+         kind == scenarios::FaultKind::kCrashAtCall ||
          family_of(kind) == scenarios::FaultFamily::kDisk;
 }
 

@@ -18,6 +18,7 @@ BUGS = {
     "versioned-log": ("orders-by-wall-clock",),
     "removed-journal": ("unsynced-unlink",),
     "emptied-journal": ("unsynced-truncate",),
+    "small-log": ("creates-in-place", "recovers-in-place", "refuses-torn-record"),
     "snapshot": ("renames-unsynced-file", "unsynced-rename", "truncates-in-place",
                  "overwrites-in-place"),
     "files": ("links-unsynced-file",),

@@ -279,6 +279,55 @@ class JournalledLog final : public Log {
   const bool unlinks_;
 };
 
+// Appends records of 104 bytes, so few of them cross the end of a page. A second file has a header.
+class SmallLog final : public WithBug {
+ public:
+  using WithBug::WithBug;
+
+  std::vector<Element> recover() override {
+    if (::access("meta", F_OK) != 0)
+      store("meta", Words{1, checksum_of(Words{1})}, "creates-in-place");
+    errno = EBADMSG;
+    require(is_sealed(read_file("meta")), "meta");
+    Words words = read_file("log");
+    errno = EBADMSG;
+    require(!has("refuses-torn-record") || words.size() % kWords == 0, "log");
+    std::vector<Element> elements;
+    for (std::span<const Word> rest = words; rest.size() >= kWords && is_sealed(rest.first(kWords));
+         rest = rest.subspan(kWords))
+      elements.push_back(rest.front());
+    words.resize(elements.size() * kWords);
+    store("log", words, "recovers-in-place");
+    end_ = static_cast<off_t>(words.size() * sizeof(Word));
+    file_ = ::open("log", O_WRONLY);
+    return elements;
+  }
+
+  bool add(Element element, Lock& /*lock*/) override {
+    Words record(kWords - 1, element);
+    record.push_back(checksum_of(record));
+    if (!write_all(file_, record, end_)) {
+      require(::ftruncate(file_, end_) == 0, "truncate");
+      return false;
+    }
+    sync_file(file_);
+    end_ += kWords * sizeof(Word);
+    return true;
+  }
+
+ private:
+  static constexpr std::size_t kWords = 13;
+
+  void store(const char* path, std::span<const Word> words, const char* bug_in_place) {
+    if (!has(bug_in_place)) return replace_file(path, words);
+    require(write_file(path, words, O_TRUNC), "write");
+    sync_folder();
+  }
+
+  int file_ = -1;
+  off_t end_ = 0;
+};
+
 // Writes the whole set to a new file, which then replaces the old one.
 class Snapshot final : public WithBug {
  public:
@@ -422,6 +471,7 @@ std::unique_ptr<Engine> make_engine(const std::string& name, const std::string& 
   if (name == "versioned-log") return std::make_unique<VersionedLog>(bug);
   if (name == "removed-journal") return std::make_unique<JournalledLog>(bug, /*unlinks=*/true);
   if (name == "emptied-journal") return std::make_unique<JournalledLog>(bug, /*unlinks=*/false);
+  if (name == "small-log") return std::make_unique<SmallLog>(bug);
   if (name == "snapshot") return std::make_unique<Snapshot>(bug);
   if (name == "files") return std::make_unique<Files>(bug);
   if (name == "names") return std::make_unique<Names>(bug);

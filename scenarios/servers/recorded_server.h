@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "scenarios/crash_points/plan.h"
+#include "scenarios/servers/server_cluster.h"
+
+namespace plumbline::servers {
+
+// What all seeds of `crash --server` share: one run without faults, and the plan for its points.
+class RecordedServer {
+ public:
+  // REQUIRES: the scenario has crash points, but is not drawn for one.
+  RecordedServer(scenarios::System system, scenarios::Scenario scenario,
+                 std::shared_ptr<const PreparedServer> server);
+  RecordedServer(const RecordedServer&) = delete;
+  RecordedServer& operator=(const RecordedServer&) = delete;
+
+  const scenarios::Scenario& scenario() const { return scenario_; }
+  // Only the first call runs the server. Errors: kInvalid, if that run is no pass or has no point.
+  Status record();
+  scenarios::CrashSeed draw(std::uint64_t seed);
+  // `drawn` is the scenario with the points of one seed. This object outlives the cluster.
+  std::unique_ptr<scenarios::SimCluster> make_cluster(const scenarios::System& system,
+                                                      const scenarios::Scenario& drawn,
+                                                      sim::Options options);
+
+ private:
+  struct Recording {
+    std::shared_ptr<crash::CallLog> log;
+    Status passes;
+  };
+
+  std::unique_ptr<ServerCluster> cluster_for(CrashRun crash_run, const scenarios::System& system,
+                                             const scenarios::Scenario& scenario,
+                                             sim::Options options) const;
+  scenarios::RunResult run(const CrashRun& crash_run) const;
+  Recording record_after(const CrashRun::Points& points) const;
+  std::optional<crash::Finding> explain(CrashRun::Points points);
+
+  const scenarios::System system_;
+  const scenarios::Scenario scenario_;
+  const std::shared_ptr<const PreparedServer> server_;
+  std::optional<Recording> work_;
+  std::optional<crash::Plan> plan_;
+};
+
+}  // namespace plumbline::servers

@@ -73,6 +73,7 @@ struct RunFiles {
   std::string nodes = {};          // Of a liveness failure: a line about each, after its name.
   std::string check = {};          // The command that judges the history again, if it is known.
   std::string crash_json = {};     // Only a run of `plumbline crash` has that file.
+  bool is_of_command = false;      // It has run a plain command, without clients.
 
   // Whether processes ran, and not the simulator. Such a run has no trace.
   bool is_real() const { return trace_hash == "0000000000000000" && trace.records.empty(); }

@@ -77,8 +77,21 @@ std::string heading_of(const RunFiles& run) {
   return heading;
 }
 
-std::string strip(const RunFiles& run) {
+// Of `plumbline crash --run`, whose simulation has only the check.
+bool is_only_a_check(const RunFiles& run) { return !run.crash_json.empty() && run.is_of_command; }
+
+std::string facts_of_time(const RunFiles& run) {
   const TimeWindow window = run.violation_window();
+  std::string html =
+      fact("window", seconds_text(window.from_ns) + " .. " + seconds_text(window.to_ns));
+  if (run.at_ns) html += fact("found at", seconds_text(*run.at_ns));
+  if (run.at_event.value_or(0) != 0) html += fact("at event", with_commas(*run.at_event));
+  html += fact(run.is_real() ? "duration" : "simulated time", seconds_text(run.end_ns()));
+  if (!run.is_of_command) html += fact("operations", operation_counts(run.history));
+  return html + fact("faults", with_commas(run.faults.size()));
+}
+
+std::string strip(const RunFiles& run) {
   std::string html =
       fmt::format("<div class=\"strip {}\">\n<h1>{} {}</h1>\n{}<dl class=\"facts\">\n",
                   look_of(run.verdict).name, verdict_badge(run.verdict), markup(heading_of(run)),
@@ -86,12 +99,7 @@ std::string strip(const RunFiles& run) {
   html += fact("scenario", run.scenario) + fact("seed", run.seed) + fact("plant", run.plant);
   for (const auto& [name, value] : run.setup) html += fact(name, value);
   html += fact("anomalies", checker::count_anomalies(run.reports));
-  html += fact("window", seconds_text(window.from_ns) + " .. " + seconds_text(window.to_ns));
-  if (run.at_ns) html += fact("found at", seconds_text(*run.at_ns));
-  if (run.at_event.value_or(0) != 0) html += fact("at event", with_commas(*run.at_event));
-  html += fact(run.is_real() ? "duration" : "simulated time", seconds_text(run.end_ns()));
-  html += fact("operations", operation_counts(run.history));
-  html += fact("faults", with_commas(run.faults.size()));
+  if (!is_only_a_check(run)) html += facts_of_time(run);
   html += fact("identity", run.identity);
   return html + "</dl>\n</div>\n" + command_box(run.replay);
 }
@@ -296,6 +304,14 @@ std::string run_page(const RunFiles& run, const PageOptions& options) {
   std::string body = strip(run);
   for (const std::string& note : run.notes) body += banner(note);
   body += svg_patterns() + standstill_section(run) + crash_section(run);
+  const std::string title =
+      fmt::format("{} {} {} {}", look_of(run.verdict).word, run.property, run.scenario, run.seed);
+  if (is_only_a_check(run)) {
+    if (run.death)
+      body += section("wrong", "What the check printed", preformatted_box(run.death->message));
+    return whole_page(
+        title, body + trace_section(run, budget_left(options, body.size(), 90)) + again(run));
+  }
   const std::string story = run.why ? story_section(*run.why) : "";
   const std::string proof = what_went_wrong(run, diagram);
   std::string details = run.why ? why_section(*run.why) : "";
@@ -313,8 +329,6 @@ std::string run_page(const RunFiles& run, const PageOptions& options) {
   const std::string operations = operation_section(run, budget_left(options, used, 40));
   const RowBudget rest = budget_left(options, used + operations.size(), 100);
   const std::string trace = run.is_real() ? log_section(run, rest) : trace_section(run, rest);
-  const std::string title =
-      fmt::format("{} {} {} {}", look_of(run.verdict).word, run.property, run.scenario, run.seed);
   return whole_page(title, body + trace + operations + last, diagram_style(), diagram_script());
 }
 

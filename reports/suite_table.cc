@@ -14,7 +14,7 @@ namespace plumbline::reports {
 namespace {
 
 constexpr std::size_t kNameMax = 28;
-constexpr std::size_t kTerminalSentenceMax = 700;
+constexpr std::size_t kTerminalSentenceMax = 900;
 
 constexpr std::size_t kColumnMin = 8;
 
@@ -65,6 +65,9 @@ std::string header(const Layout& layout, const SuiteSummary& summary) {
 std::string totals(const SuiteSummary& summary) {
   const OutcomeCounts& ops = summary.operations;
   if (summary.crash_points) return {};  // a note has their share
+  if (summary.events > 0 && summary.functions.empty())
+    return fmt::format("{}, {:.1f} seeds per processor second\n", counted(summary.total(), "seed"),
+                       summary.seeds_per_cpu_second());
   // Real runs have no events and no simulated time.
   if (summary.events == 0 && ops.total() > 0)
     return counted(summary.total(), "seed") + ", " + counted(ops.total(), "operation") + "\n";

@@ -30,6 +30,8 @@ struct FileCall {
   // Of a sync that has bytes to write: how many of those came before. Otherwise -1.
   std::int64_t number = -1;
   bool allocates = false;
+  // The write stands for all stores to a mapping of the file since it was last looked at.
+  bool is_mapped = false;
 };
 
 // Makes one call of a start fail.
@@ -37,11 +39,10 @@ struct CallFailure {
   enum class Kind {
     kWriteError,  // EIO, and nothing is written
     kNoSpace,     // the disk is full from this write on, until a call has failed with ENOSPC
-    // EIO from a sync, which has written nothing, all but one page, or everything.
+    // EIO from a sync, which has written nothing, or all but one page.
     kSyncLosesAll,
     kSyncLosesFirstPage,
     kSyncLosesLastPage,
-    kSyncLosesNothing,
   };
   Kind kind;
   std::int64_t number;  // see FileCall::number

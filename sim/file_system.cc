@@ -25,8 +25,7 @@ using Kind = FileCall::Kind;
 std::function<bool(std::uint64_t)> spared_by(CallFailure::Kind kind,
                                              const Inode::SyncPoint& point) {
   using enum CallFailure::Kind;
-  if (kind == kSyncLosesAll || kind == kSyncLosesNothing)
-    return [kind](std::uint64_t) { return kind == kSyncLosesNothing; };
+  if (kind == kSyncLosesAll) return [](std::uint64_t) { return false; };
   const auto& lost = kind == kSyncLosesFirstPage ? point.pages.front() : point.pages.back();
   return [page = lost.page](std::uint64_t sector) { return sector / kSectorsPerPage != page; };
 }
@@ -127,16 +126,20 @@ void FileSystem::rename(const std::string& from, const std::string& to, bool is_
 
 void FileSystem::write(const Name& file, std::string_view path, std::uint64_t offset,
                        BytesView bytes, bool is_mapped) {
-  if (observer_) {
+  if (observer_ && !is_mapped) {
     const auto last = file.file->pages().find((offset + bytes.size() - 1) / kPageBytes);
     const bool allocates = last == file.file->pages().end() || last->second.cached == nullptr;
-    announce({Kind::kWrite, std::string(path), "", file.file->id(), offset, bytes.size(),
-              is_mapped ? -1 : writes_++, allocates});
+    announce({Kind::kWrite, std::string(path), "", file.file->id(), offset, bytes.size(), writes_++,
+              allocates});
   }
   journal_.note_write(state_, file, offset, offset + bytes.size(), is_mapped);
   if (!disk_.damage_write(*file.file, offset, bytes)) file.file->write(offset, bytes);
   disk_.tell(disk_records::kWrite, name_in_trace(path), offset, bytes.size(), hash_bytes(bytes));
   crash_if_armed();
+}
+
+void FileSystem::announce_stores(const Name& file, const std::string& path) const {
+  announce({.kind = Kind::kWrite, .path = path, .file = file.file->id(), .is_mapped = true});
 }
 
 void FileSystem::resize(const Name& file, std::string_view path, std::uint64_t size) {

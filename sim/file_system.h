@@ -62,6 +62,8 @@ class FileSystem {
   // From here on, `path` only names the file in the trace.
   void write(const Name& file, std::string_view path, std::uint64_t offset, BytesView bytes,
              bool is_mapped = false);
+  // Before the mapped writes that one look at a mapping has found. They count as one call.
+  void announce_stores(const Name& file, const std::string& path) const;
   void resize(const Name& file, std::string_view path, std::uint64_t size);
   // The file is at least this long from now on.
   void allocate(const Name& file, std::string_view path, std::uint64_t size);

@@ -14,15 +14,28 @@ namespace {
 
 using scenarios::Scenario;
 
+// A test mostly ends within the budget that its first moment has, which is that of two seconds.
+constexpr std::int64_t kStepsPerSecond = 12'000;
+
 Result<std::vector<Scenario>> suite_of(const CLI::App& sim, const std::string& line) {
   for (const std::string name : {"--workload", "--nodes", "--rate", "--clients", "--keys",
-                                 "--level", "--fault-interval", "--file-system", "--faults"}) {
+                                 "--level", "--fault-interval", "--file-system"}) {
     if (sim.count(name) > 0)
       return Error{Errc::kInvalid, name + " has no meaning with --run; remove it"};
   }
   std::int64_t seconds = kCommandSeconds;
   if (sim.count("--time") > 0) sim.get_option("--time")->results(seconds);
   Scenario scenario = commands::command_scenario("run", line, seconds);
+  std::vector<std::string> faults = {"preempt"};
+  if (sim.count("--faults") > 0) sim.get_option("--faults")->results(faults);
+  if (faults == std::vector<std::string>{"none"}) return std::vector{scenario};
+  if (faults != std::vector<std::string>{"preempt"})
+    return Error{Errc::kInvalid,
+                 "--faults: --run takes only preempt or none; for its files, use plumbline crash"};
+  scenario.faults = {{.id = 1,
+                      .kind = scenarios::FaultKind::kPreempt,
+                      .duration = plumbline::seconds(seconds),
+                      .amount = kStepsPerSecond}};
   return std::vector{scenario};
 }
 

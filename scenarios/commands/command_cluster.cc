@@ -26,10 +26,22 @@ sim::Options options_of(const scenarios::Scenario& scenario, const PreparedComma
   return options;
 }
 
-std::string last_line_of(const std::string& log) {
+sim::DiskState without_unsynced(const sim::DiskState& disk) {
+  sim::CrashCase all{.changes_from = 0};
+  for (const auto& file : disk.files()) all.files.push_back({file->id()});
+  return crash::crash_copy(disk, all).disk;
+}
+
+// ": one | two | three"
+std::string last_lines_in_one(const std::string& log) {
+  constexpr std::ptrdiff_t kLinesMax = 3;
   std::vector<std::string_view> lines = reports::lines_of(log);
   std::erase(lines, "");
-  return lines.empty() ? "" : ": " + reports::shortened(lines.back(), 120);
+  std::string text;
+  for (auto line = lines.end() - std::min(std::ssize(lines), kLinesMax); line != lines.end();
+       ++line)
+    text += (text.empty() ? ": " : " | ") + reports::shortened(*line, 100);
+  return text;
 }
 
 }  // namespace
@@ -59,7 +71,8 @@ bool CommandCluster::can(scenarios::FaultKind kind) const {
 }
 
 void CommandCluster::start_everything() {
-  host_.emplace(simulation(), command_->hosts());
+  host_.emplace(simulation(), command_->hosts(),
+                scenario().has_crash_points() && crash().fails_calls);
   nemesis_->arm();
   if (!scenario().has_crash_points())
     return host_->begin(command_->work(), std::bind_front(&CommandCluster::end_with, this));
@@ -73,7 +86,7 @@ void CommandCluster::check_power_loss() {
       points.size() == 1 ? command_->calls_of_work() : command_->calls_of_recovery(points.front());
   if (log_) crashed_ = crash::crash_at(*log_, points.back());
   if (!crashed_) return give_up("the program no longer has this crash point, or does not repeat");
-  Errand check = command_->check(crashed_->disk, log_->points()[points.back().calls].acks);
+  Errand check = command_->check(crashed_->disk, *log_, points.back().calls);
   printed_ = *check.printed;
   host_->begin(std::move(check), std::bind_front(&CommandCluster::end_with, this));
 }
@@ -98,18 +111,27 @@ void CommandCluster::fail_call() {
     if (outcome.stopped && !outcome.is_over_time) return end_with(std::move(outcome));
     if (*crash().failing_call >= std::ssize(log_->calls()))
       return give_up("the work does not repeat");
-    check_failed_call(outcome, /*loses_power=*/false);
+    using enum crash::Afterwards;
+    add_disk(kRestart, crash::crash_copy(*outcome.disk, {}).disk);
+    if (outcome.cached_disk) add_disk(kRestartFromCache, copy_with_cache(*outcome.cached_disk));
+    add_disk(kLossOfPower, without_unsynced(*outcome.disk));
+    check_next_disk();
   });
 }
 
-void CommandCluster::check_failed_call(const Outcome& work, bool loses_power) {
-  const std::vector<sim::CrashCase> cases = sim::list_crash_cases(*work.disk);
-  has_lost_power_ = loses_power;
-  crashed_ = crash::crash_copy(*work.disk, loses_power ? cases.back() : cases.front());
-  const bool is_last = loses_power || cases.size() == 1;
-  host_->begin(command_->check(crashed_->disk, work.output), [this, work, is_last](Outcome check) {
-    if (is_last || !check.has_succeeded()) return end_with(std::move(check));
-    check_failed_call(work, /*loses_power=*/true);
+void CommandCluster::add_disk(crash::Afterwards afterwards, sim::DiskState disk) {
+  disk.wipe("tmp/");
+  if (seen_.insert(sim::hash_files(disk)).second) disks_.emplace_back(afterwards, std::move(disk));
+}
+
+void CommandCluster::check_next_disk() {
+  afterwards_ = disks_.front().first;
+  crashed_ = {std::move(disks_.front().second)};
+  disks_.pop_front();
+  host_->begin(command_->check(crashed_->disk, printed_), [this](Outcome check) {
+    if (afterwards_ == crash::Afterwards::kRestartFromCache)
+      add_disk(crash::Afterwards::kLossAfterRecovery, without_unsynced(*check.disk));
+    disks_.empty() || !check.has_succeeded() ? end_with(std::move(check)) : check_next_disk();
   });
 }
 
@@ -138,8 +160,8 @@ void CommandCluster::revise_verdict(RunResult& result) const {
         result, RunVerdict::kIndeterminate, "vacuous",
         untested_.empty() ? "the run reached the limit of events; shorten it" : untested_);
   }
-  programs::replace_verdict(result, RunVerdict::kPass, "", "");
-  if (last_->has_succeeded()) return;
+  result.cautions = command_->cautions();
+  if (last_->has_succeeded()) return programs::replace_verdict(result, RunVerdict::kPass, "", "");
   const bool is_judged = crashed_ && (last_->end || last_->stopped->kind == "hang");
   is_judged ? judge_check(result) : judge_test(result);
 }
@@ -157,7 +179,7 @@ void CommandCluster::judge_check(RunResult& result) const {
   const programs::Failure failure{
       RunVerdict::kViolation, crash().fails_calls ? "error-handling" : "crash-consistency",
       "the check fails " + found.sentence + " The check ends with " + last_->ending() +
-          last_line_of(last_->log),
+          last_lines_in_one(last_->log),
       scenarios::name_of(kHostNode), programs::last_lines_of(last_->log)};
   programs::judge_failure(failure, result);
   result.cause = found.cause;
@@ -168,10 +190,10 @@ crash::Finding CommandCluster::explain() const {
   if (crash().failing_call) {
     return crash::explain_failed_call(
         *log_, *crash().failing_call,
-        static_cast<sim::CallFailure::Kind>(crash().failure.value_or(0)), has_lost_power_, folder);
+        static_cast<sim::CallFailure::Kind>(crash().failure.value_or(0)), afterwards_, folder);
   }
   const auto is_wrong = [this](const sim::DiskState& disk, std::size_t at) {
-    return !command_->run(command_->check(disk, log_->points()[at].acks)).has_succeeded();
+    return !command_->run(command_->check(disk, *log_, at)).has_succeeded();
   };
   const std::size_t point = crash().points.back().calls;
   return crash::explain_power_loss(*log_, point,

@@ -1,10 +1,14 @@
 #pragma once
 
+#include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "scenarios/commands/command_host.h"
 #include "scenarios/commands/prepared_command.h"
@@ -16,8 +20,8 @@ namespace plumbline::commands {
 // One run of a plain command, on one host and without clients. It is one of three:
 // - Without crash points, the command runs, and its exit status is the verdict.
 // - For a loss of power, only the check runs, on a disk that comes from the recorded work.
-// - For a failing call, the work runs with that failure. The check then runs after a restart, and
-//   after a loss of all that is unsynced.
+// - For a failing call, the work runs with that failure, and the check then runs on each distinct
+//   disk of crash::Afterwards.
 class CommandCluster final : public scenarios::SimCluster {
  public:
   CommandCluster(const scenarios::System& system, const scenarios::Scenario& scenario,
@@ -41,11 +45,14 @@ class CommandCluster final : public scenarios::SimCluster {
 
  private:
   const scenarios::CrashSpec& crash() const { return *scenario().program->server->crash; }
+  // Only an errand starts the host.
+  bool may_start(NodeId /*node*/) const override { return false; }
   std::unique_ptr<Node> make_node(World& world) override { return host_->boot(world); }
 
   void check_power_loss();
   void fail_call();
-  void check_failed_call(const Outcome& work, bool loses_power);
+  void add_disk(crash::Afterwards afterwards, sim::DiskState disk);
+  void check_next_disk();
   void end_with(Outcome outcome);
   void give_up(std::string reason);
   void judge_test(scenarios::RunResult& result) const;
@@ -58,7 +65,10 @@ class CommandCluster final : public scenarios::SimCluster {
   std::function<void()> end_faults_;
   std::shared_ptr<crash::CallLog> log_;  // of the work or the recovery that was hit
   std::optional<crash::CrashedDisk> crashed_;
-  bool has_lost_power_ = false;  // after a failed call
+  // After a failed call: the disks that are left to check, the hashes of all, and the present one.
+  std::deque<std::pair<crash::Afterwards, sim::DiskState>> disks_;
+  std::set<std::uint64_t> seen_;
+  crash::Afterwards afterwards_ = crash::Afterwards::kRestart;
   std::string printed_;
   std::optional<Outcome> last_;
   std::string untested_;  // why the case does not exist

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "nodes/world/log.h"
@@ -25,7 +26,6 @@ void add_printed(sim::DiskState& disk, const std::string& text) {
   const std::shared_ptr<sim::Inode> file = *disk.create(std::string("tmp") + kPrintedFile);
   file->write(0, text);
   file->finish_sync(file->begin_sync());
-  disk.sync_all_names();
 }
 
 }  // namespace
@@ -35,7 +35,15 @@ std::string Outcome::ending() const {
   return stopped ? (stopped->kind == "hang" ? "a hang: " : "") + stopped->text : "no end";
 }
 
-CommandHost::CommandHost(sim::Simulation& simulation, hosts::Options options)
+sim::DiskState copy_with_cache(const sim::DiskState& disk) {
+  sim::DiskState copy = disk.copy();
+  for (const auto& [path, name] : disk.names()) {
+    if (name.file && name.file->has_lost()) *copy.names().at(path).file = *name.file;
+  }
+  return copy;
+}
+
+CommandHost::CommandHost(sim::Simulation& simulation, hosts::Options options, bool observes_calls)
     : simulation_(simulation), hosts_(Errc::kUnsupported) {
   if (sim::vitals != nullptr) {
     sim::vitals->waits_for_children = true;
@@ -49,6 +57,7 @@ CommandHost::CommandHost(sim::Simulation& simulation, hosts::Options options)
     if (errand_.before_call && !errand_.before_call(call, simulation_, outcome_.output.size()))
       finish();
   };
+  if (!observes_calls) options.before_file_call = nullptr;
   hosts_ = hosts::Hosts::open(simulation, std::move(options));
 }
 
@@ -93,7 +102,7 @@ void CommandHost::begin(Errand errand, std::function<void(Outcome)> on_end) {
     return finish(
         programs::Stopped{"cannot-start", machine.is_met ? hosts_.error().detail : machine.remedy});
   }
-  sim::DiskState disk = errand_.disk ? errand_.disk->copy() : sim::DiskState();
+  sim::DiskState disk = errand_.disk ? copy_with_cache(*errand_.disk) : sim::DiskState();
   if (errand_.printed) add_printed(disk, *errand_.printed);
   disk.set_serial(simulation_.disk(kHostNode).serial());
   simulation_.power_loss(kHostNode);
@@ -126,13 +135,16 @@ void CommandHost::finish(std::optional<programs::Stopped> stopped) {
   }
   simulation_.cancel(limit_);
   simulation_.schedule(simulation_.now(), [this, on_end = std::exchange(on_end_, {})] {
+    const sim::DiskState& disk = simulation_.disk(kHostNode);
+    if (std::ranges::any_of(disk.files(), &sim::Inode::has_lost))
+      outcome_.cached_disk = std::make_shared<sim::DiskState>(copy_with_cache(disk));
     simulation_.kill(kHostNode);  // which reports the last changes of mappings
     process_.reset();
     unfinished_line_.clear();
     simulation_.tell(kEnds, simulation_.trace().name(errand_.name),
                      simulation_.trace().name(outcome_.end ? outcome_.end->text() : "no status"));
     outcome_.ended = simulation_.now();
-    outcome_.disk = std::make_shared<sim::DiskState>(simulation_.disk(kHostNode).copy());
+    outcome_.disk = std::make_shared<sim::DiskState>(disk.copy());
     on_end(std::move(outcome_));
   });
 }
@@ -140,7 +152,7 @@ void CommandHost::finish(std::optional<programs::Stopped> stopped) {
 Outcome run_errand(sim::Options simulated, hosts::Options options, Errand errand,
                    real::Inputs* inputs) {
   sim::Simulation simulation(std::move(simulated));
-  CommandHost host(simulation, std::move(options));
+  CommandHost host(simulation, std::move(options), errand.before_call != nullptr);
   simulation.add_node(kHostNode, "n1", [&](World& world) { return host.boot(world); });
   std::optional<Outcome> outcome;
   host.begin(std::move(errand), [&](Outcome ended) { outcome = std::move(ended); });

@@ -38,17 +38,22 @@ struct Outcome {
   std::string log;                           // the end of stdout and stderr
   TrueTime ended;
   std::shared_ptr<const sim::DiskState> disk;  // as a kill has left it
+  // Only if pages of a failed sync are in the cache: the same disk, with those pages.
+  std::shared_ptr<const sim::DiskState> cached_disk;
 
   bool has_succeeded() const { return end && !end->by_signal && end->code == 0; }
   // "exit code 1", "a hang: ..."
   std::string ending() const;
 };
 
+// Unlike DiskState::copy(), this keeps the pages of failed syncs in the cache.
+sim::DiskState copy_with_cache(const sim::DiskState& disk);
+
 // Runs errands on the node kHostNode of a simulation, one at a time.
 class CommandHost {
  public:
-  // `simulation` outlives it.
-  CommandHost(sim::Simulation& simulation, hosts::Options options);
+  // `simulation` outlives it. Errand::before_call needs `observes_calls`.
+  CommandHost(sim::Simulation& simulation, hosts::Options options, bool observes_calls);
   CommandHost(const CommandHost&) = delete;
   ~CommandHost();
 

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::size_t kCallsMax = 1'000'000;
 constexpr std::uint64_t kDiskBytes = std::uint64_t{1} << 30;
+constexpr Duration kRebootTime = seconds(10);
 // The trial of a test program only has to load its files.
 constexpr Duration kTrialOfTest = seconds(1);
 
@@ -69,18 +70,21 @@ Errand PreparedCommand::work() const {
 }
 
 Errand PreparedCommand::check(const sim::DiskState& disk, std::string printed) const {
-  // A recovery may come before this check, and the clock must not go back after it either.
-  const Duration before = (setup_.ended - TrueTime{}) + (work_.ended - TrueTime{}) + seconds(10);
+  const Duration before = (setup_.ended - TrueTime{}) + (work_.ended - TrueTime{}) + kRebootTime;
   return {"check",
           spec_.check,
-          std::make_shared<sim::DiskState>(disk.copy()),
+          std::make_shared<sim::DiskState>(copy_with_cache(disk)),
           milliseconds(scenario_.duration_ms),
           before,
           std::move(printed)};
 }
 
-Errand PreparedCommand::check(const sim::DiskState& disk, std::uint64_t acks) const {
-  return check(disk, work_.output.substr(0, acks));
+Errand PreparedCommand::check(const sim::DiskState& disk, const crash::CallLog& log,
+                              std::size_t point) const {
+  Errand errand = check(disk, work_.output.substr(0, log.points()[point].acks));
+  if (&log != log_.get())
+    errand.clock_ahead = errand.clock_ahead + (log.points().back().at - TrueTime{}) + kRebootTime;
+  return errand;
 }
 
 // Programs write beside their sources, so the current folder is on the disk too, if Linux allows.
@@ -132,12 +136,26 @@ Status PreparedCommand::record_work() {
 
 Status PreparedCommand::try_check(std::size_t point, const char* advice) {
   const std::shared_ptr<const sim::DiskState> disk = point == 0 ? setup_.disk : work_.disk;
-  const std::uint64_t acks = point == 0 ? 0 : work_.output.size();
-  const Outcome outcome = run(check(crash::crash_copy(*disk, {}).disk, acks), &inputs_);
+  const Outcome outcome =
+      run(check(crash::crash_copy(*disk, {}).disk, point == 0 ? "" : work_.output), &inputs_);
   if (outcome.has_succeeded()) return {};
   return refuse(point == 0 ? "the check fails before the work has begun"
                            : "the check fails after the whole work, without any fault",
                 outcome, advice);
+}
+
+void PreparedCommand::find_cautions() {
+  if (run(check(*setup_.disk, work_.output), &inputs_).has_succeeded()) {
+    cautions_.emplace_back(
+        "the check also passes if the whole work is lost, so it cannot find a lost write; let the "
+        "work "
+        "print what is durable, and compare with that");
+  }
+  if (std::ranges::count(work_.output, '\n') > 1 && log_->points().rbegin()[1].acks == 0) {
+    cautions_.emplace_back(
+        "the work has printed nothing before its last change of a file; if its output waits in a "
+        "buffer, flush it after each line");
+  }
 }
 
 Status PreparedCommand::run_preflight() {
@@ -146,6 +164,7 @@ Status PreparedCommand::run_preflight() {
     Status good = record_work();
     if (good) good = try_check(log_->calls().size(), "correct the check or the work");
     if (good) good = try_check(0, "let it accept that state, or create the files in --setup");
+    if (good) find_cautions();
     return good;
   }
   Errand trial = work();
@@ -165,7 +184,7 @@ std::shared_ptr<crash::CallLog> PreparedCommand::calls_of_recovery(
   if (!crashed) return nullptr;
   const std::uint64_t acks = log_->points()[point.calls].acks;
   const auto passes = std::make_shared<bool>();
-  const auto recover = [this, errand = check(crashed->disk, acks), acks,
+  const auto recover = [this, errand = check(crashed->disk, *log_, point.calls), acks,
                         passes](crash::CallLog& log) {
     *passes = record(errand, log, acks, nullptr).has_succeeded();
   };

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "scenarios/commands/command_host.h"
 #include "scenarios/crash_points/call_log.h"
@@ -24,6 +25,8 @@ class PreparedCommand {
   // before and after it. Errors: kInvalid, with what the user has to correct.
   Status run_preflight();
   const real::Inputs& inputs() const { return inputs_; }
+  // What the preflight has found about the weakness of the check.
+  const std::vector<std::string>& cautions() const { return cautions_; }
   const hosts::Options& hosts() const { return hosts_; }
   Errand work() const;
 
@@ -31,8 +34,8 @@ class PreparedCommand {
   // cases have the same options.
   sim::Options options_for(const std::string& errand) const;
   Errand check(const sim::DiskState& disk, std::string printed) const;
-  // The same, with what the work had printed when it had acknowledged so much.
-  Errand check(const sim::DiskState& disk, std::uint64_t acks) const;
+  // With what the work had printed at this point of its own log, or of a recovery's.
+  Errand check(const sim::DiskState& disk, const crash::CallLog& log, std::size_t point) const;
   Outcome run(Errand errand, real::Inputs* inputs = nullptr) const;
   const std::shared_ptr<crash::CallLog>& calls_of_work() const { return log_; }
   // Null if there is no such case, or if its check fails.
@@ -42,6 +45,7 @@ class PreparedCommand {
  private:
   Status run_setup();
   Status record_work();
+  void find_cautions();
   Status try_check(std::size_t point, const char* advice);
   // `acks` are the same at all points; without them, they are the bytes that it has printed.
   Outcome record(Errand errand, crash::CallLog& log, std::optional<std::uint64_t> acks,
@@ -51,6 +55,7 @@ class PreparedCommand {
   const scenarios::ServerSpec& spec_;
   hosts::Options hosts_;
   real::Inputs inputs_;
+  std::vector<std::string> cautions_;
   Outcome setup_;
   Outcome work_;
   std::shared_ptr<crash::CallLog> log_;

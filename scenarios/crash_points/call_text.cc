@@ -63,6 +63,7 @@ std::string describe_call(const sim::FileCall& call, const std::string& folder) 
   const std::string path = shown_path(call.path, folder);
   switch (call.kind) {
     case Kind::kWrite:
+      if (call.is_mapped) return "stores to a mapping of " + path;
       if (call.size == 0) return "a write to " + path;
       return fmt::format("a write of {} at {} to {}", reports::counted(call.size, "byte"),
                          reports::with_commas(call.offset), path);

@@ -108,8 +108,9 @@ class Search {
     for (std::size_t i = point_; i-- > 0;) {
       const sim::FileCall& call = log_.calls()[i];
       if (call.file != file || call.kind == sim::FileCall::Kind::kSync) continue;
-      const bool overlaps = cause.lost_bytes && call.offset < cause.lost_bytes->to &&
-                            call.offset + call.size > cause.lost_bytes->from;
+      const bool overlaps =
+          call.is_mapped || (cause.lost_bytes && call.offset < cause.lost_bytes->to &&
+                             call.offset + call.size > cause.lost_bytes->from);
       if (overlaps || !cause.lost_write) cause.lost_write = i;
       if (overlaps) return;
     }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include "reports/json_fields.h"
@@ -30,26 +31,39 @@ class Words {
   }
   std::string pattern(std::size_t index) const { return pattern_of(log_.calls()[index], folder_); }
 
-  std::string lost_change(std::size_t index) const {
+  std::string lost_change(std::size_t index, std::size_t point) const {
     const sim::FileCall& lost = log_.calls()[index];
-    const std::string& path = lost.to.empty() ? lost.path : lost.to;
     const bool is_of_file = lost.kind == Kind::kResize || lost.kind == Kind::kAttributes;
-    const std::string synced =
-        is_of_file
-            ? shown_path(path, folder_)
-            : "the folder " + shown_path(std::string(sim::DiskState::parent_of(path)), folder_);
-    return fmt::format(" It has lost {}; an fsync of {} after that call would have saved it.",
-                       call(index), synced);
+    const std::string folder(sim::DiskState::parent_of(lost.to.empty() ? lost.path : lost.to));
+    const auto saves = [&](const sim::FileCall& one) {
+      return one.path == (is_of_file ? lost.path : folder);
+    };
+    return fmt::format(
+        " It has lost {}; an fsync of {} after that call would have saved it{}.",
+        call_before(index, point),
+        is_of_file ? shown_path(lost.path, folder_) : "the folder " + shown_path(folder, folder_),
+        late_sync(point, saves));
   }
 
-  std::string lost_write(std::size_t index, const std::optional<sim::Losses::Bytes>& bytes) const {
+  std::string lost_write(std::size_t index, std::size_t point,
+                         const std::optional<sim::Losses::Bytes>& bytes) const {
+    const sim::FileCall& lost = log_.calls()[index];
     const std::string range =
         bytes ? fmt::format("bytes {} to {} of {}, from ", with_commas(bytes->from),
-                            with_commas(bytes->to), shown_path(bytes->path, folder_))
+                            with_commas(bytes->to - 1), shown_path(bytes->path, folder_))
               : "";
-    return fmt::format(" It has lost {}{}; an fsync of {} after that call would have saved {}.",
-                       range, call(index), shown_path(log_.calls()[index].path, folder_),
-                       bytes ? "them" : "it");
+    return fmt::format(
+        " It has lost {}{}; an {} of {} after that call would have saved {}{}.", range,
+        call_before(index, point), lost.is_mapped ? "msync" : "fsync",
+        shown_path(lost.path, folder_), bytes ? "them" : "it",
+        late_sync(point, [&](const sim::FileCall& one) { return one.file == lost.file; }));
+  }
+
+  std::string not_atomic(std::size_t index, std::size_t point) const {
+    return fmt::format(
+        " No sync would help: since {}, the disk is wrong even if it loses nothing, as after a "
+        "kill.",
+        call_before(index, point));
   }
 
   // The calls near `point`, and those near the blamed ones.
@@ -84,6 +98,20 @@ class Words {
   }
 
  private:
+  std::string call_before(std::size_t index, std::size_t point) const {
+    return index + 1 == point ? "that call" : call(index);
+  }
+
+  std::string late_sync(std::size_t point,
+                        const std::function<bool(const sim::FileCall&)>& saves) const {
+    for (std::size_t i = point; i < log_.calls().size(); ++i) {
+      const sim::FileCall& one = log_.calls()[i];
+      if ((one.kind != Kind::kSync && one.kind != Kind::kSyncFolder) || !saves(one)) continue;
+      return "; the program's next one is call " + with_commas(i + 1);
+    }
+    return "";
+  }
+
   const CallLog& log_;
   const std::string& folder_;
 };
@@ -96,7 +124,18 @@ const char* describe_failure(sim::CallFailure::Kind failure) {
     case kSyncLosesAll: return "failed with EIO, and has written nothing";
     case kSyncLosesFirstPage: return "failed with EIO, and has not written its first page";
     case kSyncLosesLastPage: return "failed with EIO, and has not written its last page";
-    case kSyncLosesNothing: return "failed with EIO, although it has written everything";
+  }
+  return "";
+}
+
+const char* describe(Afterwards afterwards) {
+  switch (afterwards) {
+    case Afterwards::kRestart: return "the check found what was on the disk";
+    case Afterwards::kRestartFromCache:
+      return "the check still found the unwritten pages in the cache";
+    case Afterwards::kLossOfPower: return "the power was lost at its end";
+    case Afterwards::kLossAfterRecovery:
+      return "the power was lost after a recovery that had found the unwritten pages in the cache";
   }
   return "";
 }
@@ -117,30 +156,29 @@ Finding explain_power_loss(const CallLog& log, std::size_t point, const Cause& c
   }
   if (cause.unsafe_since) {
     found.cause += "not-atomic-after-" + words.pattern(*cause.unsafe_since);
-    found.sentence += fmt::format(
-        " No sync would help: the disk is wrong even if it loses nothing, since {}. A kill there "
-        "does the same.",
-        *cause.unsafe_since + 1 == point ? "that call" : words.call(*cause.unsafe_since));
+    found.sentence += words.not_atomic(*cause.unsafe_since, point);
   } else if (blamed.empty()) {
     found.cause += "acknowledged-before-any-call";
   } else {
     found.cause +=
         "lost-" + words.pattern(cause.lost_write ? *cause.lost_write : *cause.lost_change);
   }
-  if (cause.lost_write) found.sentence += words.lost_write(*cause.lost_write, cause.lost_bytes);
-  if (cause.lost_change) found.sentence += words.lost_change(*cause.lost_change);
+  if (cause.lost_write)
+    found.sentence += words.lost_write(*cause.lost_write, point, cause.lost_bytes);
+  if (cause.lost_change) found.sentence += words.lost_change(*cause.lost_change, point);
   found.json = words.json(point, blamed, cause.unsafe_since ? "not atomic" : "lost", true);
   return found;
 }
 
 Finding explain_failed_call(const CallLog& log, std::size_t index, sim::CallFailure::Kind failure,
-                            bool lost_power, const std::string& folder) {
+                            Afterwards afterwards, const std::string& folder) {
   const Words words(log, folder);
+  const bool lost_power = afterwards == Afterwards::kLossOfPower;
   return {"failed-" + words.pattern(index),
-          fmt::format("after {} has {}. The work then made {}{}.", words.call(index),
+          fmt::format("after {} has {}. The work then made {}, and {}.", words.call(index),
                       describe_failure(failure),
                       reports::counted(log.calls().size() - index - 1, "further call"),
-                      lost_power ? ", and the power was lost at its end" : ""),
+                      describe(afterwards)),
           words.json(log.calls().size(), {index}, "failed", lost_power)};
 }
 

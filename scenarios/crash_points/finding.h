@@ -20,8 +20,11 @@ struct Finding {
 Finding explain_power_loss(const CallLog& log, std::size_t point, const Cause& cause,
                            bool is_recovery, const std::string& folder);
 
+// What lies between the end of a work in which a call has failed, and its check.
+enum class Afterwards { kRestart, kRestartFromCache, kLossOfPower, kLossAfterRecovery };
+
 // REQUIRES: the log has the call `index`.
 Finding explain_failed_call(const CallLog& log, std::size_t index, sim::CallFailure::Kind failure,
-                            bool lost_power, const std::string& folder);
+                            Afterwards afterwards, const std::string& folder);
 
 }  // namespace plumbline::crash

@@ -1,5 +1,6 @@
 #include "scenarios/crash_points/plan.h"
 
+#include <algorithm>
 #include <bit>
 #include <map>
 #include <utility>
@@ -15,6 +16,11 @@ using Failure = sim::CallFailure::Kind;
 constexpr std::size_t kRecoveriesMax = 16;
 constexpr std::size_t kRoundsOfRecovery = 2;
 constexpr std::size_t kLookAhead = 1'024;
+constexpr std::size_t kRoundsUntilParts = 2;
+
+bool loses_part_of_file(const sim::CrashCase& lost) {
+  return lost.files.size() == 1 && (lost.files[0].from != 0 || lost.files[0].to != UINT64_MAX);
+}
 
 // The last, the first, and then ever finer in between.
 std::vector<std::size_t> spread(const std::vector<std::size_t>& all) {
@@ -64,7 +70,7 @@ void Plan::add_failures(std::size_t call) {
   std::vector<Failure> failures = {Failure::kWriteError};
   if (one.allocates) failures.push_back(Failure::kNoSpace);
   if (one.kind == sim::FileCall::Kind::kSync) {
-    failures = {Failure::kSyncLosesAll, Failure::kSyncLosesNothing};
+    failures = {Failure::kSyncLosesAll};
     if (one.size > sim::kPageBytes)
       failures.insert(failures.end(), {Failure::kSyncLosesFirstPage, Failure::kSyncLosesLastPage});
   }
@@ -85,20 +91,21 @@ bool Plan::add_disks(const Turn& turn) {
   const auto disk = source.log->disk_at(turn.point, next);
   if (!disk) return false;
   const std::size_t first = cases_.size();
-  CrashPoint point{static_cast<std::int64_t>(turn.point)};
-  for (const sim::CrashCase& lost : sim::list_crash_cases(*disk)) {
-    const std::uint64_t hash = sim::hash_files(crash_copy(*disk, lost).disk);
-    if (seen_.emplace(hash, source.log->points()[turn.point].acks).second) {
-      cases_.push_back({{.points = source.before}, points_done_});
-      cases_.back().spec.points.push_back(point);
-    }
-    ++point.disk;
+  const std::vector<sim::CrashCase> all = sim::list_crash_cases(*disk);
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (loses_part_of_file(all[i]) != turn.is_for_parts) continue;
+    const std::uint64_t hash = sim::hash_files(crash_copy(*disk, all[i]).disk);
+    if (!seen_.emplace(hash, source.log->points()[turn.point].acks).second) continue;
+    cases_.push_back({{.points = source.before}, points_done_});
+    cases_.back().spec.points.push_back(
+        {static_cast<std::int64_t>(turn.point), static_cast<std::int64_t>(i)});
   }
-  // The first disk has the least loss, and the middle one mostly a torn file.
-  const std::size_t count = cases_.size() - first;
-  if (turn.round == 0 && count > 0) try_recovery(cases_[first].spec.points.front());
-  if (turn.round == 0 && count > 1) try_recovery(cases_[first + count / 2].spec.points.front());
-  return true;
+  if (turn.round == (turn.is_for_parts ? kRoundsUntilParts : 0) && turn.source == 0 &&
+      cases_.size() > first)
+    try_recovery(cases_[first].spec.points.front());
+  if (turn.is_for_parts || std::ranges::none_of(all, loses_part_of_file)) return true;
+  turns_.insert({turn.round + kRoundsUntilParts, turn.group_size, turn.source, turn.point, true});
+  return false;
 }
 
 void Plan::try_recovery(const CrashPoint& point) {

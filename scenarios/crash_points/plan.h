@@ -17,10 +17,11 @@ namespace plumbline::crash {
 //
 // Points with the same kinds of calls before and after them form a group. Each round takes one
 // point of each group, the smallest group first, so that a short campaign still meets each rare
-// call. A disk that an earlier case has had with the same acknowledgements is left out.
+// call. The many disks that lose only a part of a file follow two rounds later. A disk that an
+// earlier case has had with the same acknowledgements is left out.
 //
-// In the first round, the plan records recoveries from some disks. One that makes other kinds of
-// calls than the earlier ones joins the next two rounds with its own groups.
+// For the first point of each group, the plan records recoveries from two disks. One that makes
+// other kinds of calls than the earlier ones adds two points for each of its own groups.
 class Plan {
  public:
   // Null if that recovery fails, which its own case then reports.
@@ -42,6 +43,7 @@ class Plan {
     std::size_t group_size;
     std::size_t source;
     std::size_t point;
+    bool is_for_parts = false;  // the holes, cuts and torn sectors of that point
 
     // Later points have more to lose.
     bool operator<(const Turn& other) const {
@@ -57,7 +59,7 @@ class Plan {
   std::string group_of(const CallLog& log, std::size_t point) const;
   void add_source(Source source);
   void add_failures(std::size_t call);
-  // False if the run does not repeat.
+  // Returns whether that completes the point.
   bool add_disks(const Turn& turn);
   void try_recovery(const scenarios::CrashPoint& point);
 

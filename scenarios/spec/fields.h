@@ -346,8 +346,8 @@ void fields(V& v, CrashSpec& s) {
   v("failing_call", s.failing_call, {.doc = "Calls before the one that fails in a seed."});
   v("failure", s.failure,
     {.doc = "How it fails. A write: 0, EIO; 1, ENOSPC. A sync loses: 2, all; 3, its first page; 4, "
-            "its last page; 5, nothing.",
-     .high = 5});
+            "its last page.",
+     .high = 4});
 }
 
 template <class V>

@@ -36,7 +36,8 @@ class FilePart final : public Part {
     const NodeId self = link.world.self;
     if (options.before_file_call) disk_.observe(std::bind_front(options.before_file_call, self));
     file_note::Mount mount{combine(link.simulation.random().seed(), self.value),
-                           options.has_unread_damage && options.has_unread_damage(self)};
+                           options.has_unread_damage && options.has_unread_damage(self),
+                           options.before_file_call != nullptr};
     if (const auto failure =
             options.planned_failure ? options.planned_failure(self) : std::nullopt) {
       if (failure->is_of_write()) mount.failing_write = failure->number;
@@ -163,7 +164,9 @@ class FilePart final : public Part {
 
   void on(const file_note::MappedPage& note) {
     const auto& [name, path] = files_.at(note.id);
+    if (note.is_first) has_announced_stores_ = false;
     for (const file_note::Piece& piece : changed_sectors(*name.file, note.offset, note.bytes)) {
+      if (!std::exchange(has_announced_stores_, true)) disk_.announce_stores(name, path);
       report_write(path);
       disk_.write(name, path, piece.offset, piece.bytes, /*is_mapped=*/true);
     }
@@ -295,6 +298,7 @@ class FilePart final : public Part {
   Link& link_;
   sim::FileSystem disk_;
   std::map<std::uint64_t, File> files_;  // by the id in notes
+  bool has_announced_stores_ = false;
   bool has_timer_ = false;
   file_note::Condition condition_{.capacity = -1};  // as last sent
 };

@@ -76,6 +76,7 @@ struct MappedPage {
   std::uint64_t id;
   std::int64_t offset;
   std::string bytes;
+  bool is_first;  // of those that one look at the mapping has found
 };
 struct Resize {
   std::uint64_t id;
@@ -166,6 +167,7 @@ using ToSimulator =
 struct Mount {
   std::uint64_t order_of_names;  // a seed that is the same for each start
   bool reports_reads;
+  bool has_observer = false;  // see hosts::Options::before_file_call
   // See sim::CallFailure.
   std::int64_t failing_write = -1;
   bool fails_for_space = false;

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/crash_cases.h"
 #include "sim/crash_states.h"
 #include "tests/sim/script_node.h"
 
@@ -372,6 +373,63 @@ TEST(FileSystem, UnderPosixAFileCanEndAnywhere) {
   const auto work = [](Mounted& m) { m.files.write(m.put_synced("f", "a"), "f", 1, "bb"); };
   EXPECT_TRUE(drawn_outcomes(work, FileSystemRules::kPosix).contains("f:1a1b "));
   EXPECT_FALSE(after_power_loss(work).contains("f:1a1b "));
+}
+
+Outcomes listed_outcomes(const Work& work, FileSystemRules rules = FileSystemRules::kLinux) {
+  Simulation simulation({.disk = {.file_system = rules}});
+  run_work(simulation, work);
+  Outcomes outcomes;
+  for (const CrashCase& lost : list_crash_cases(simulation.disk(kOne))) {
+    DiskState left = simulation.disk(kOne).copy();
+    lose_unsynced(left, lost);
+    if (outcomes.empty()) EXPECT_EQ(hash_files(left), hash_files(simulation.disk(kOne)));
+    outcomes.insert(describe_files(left));
+  }
+  return outcomes;
+}
+
+TEST(CrashCases, AnAppendIsCutTornAndHollowed) {
+  const auto work = [](Mounted& m) {
+    m.files.write(m.put_synced("f", std::string(3584, 'a')), "f", 3584, std::string(1536, 'b'));
+  };
+  EXPECT_EQ(listed_outcomes(work),
+            (Outcomes{"f:3584a ", "f:3584a1536_ ", "f:3584a512b ", "f:3584a512b1024_ ",
+                      "f:3584a512_1024b ", "f:3584a1024b512_ ", "f:3584a1536b "}));
+}
+
+TEST(CrashCases, UnderPosixOneNameIsLostAlone) {
+  const auto work = [](Mounted& m) {
+    for (const char* path : {"a", "b"}) m.put(path, "");
+  };
+  EXPECT_EQ(listed_outcomes(work), (Outcomes{"", "a: ", "a: b: "}));
+  EXPECT_EQ(listed_outcomes(work, FileSystemRules::kPosix), (Outcomes{"", "a: ", "b: ", "a: b: "}));
+}
+
+TEST(CrashCases, EachIsADiskThatTheRulesAllow) {
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    const auto work = [seed](Mounted& m) {
+      KeyedRandom random(seed);
+      for (std::uint64_t step = 0; step < 7; ++step) {
+        const auto below = [&](const char* what, std::uint64_t bound) {
+          return random.below(Key(what).with(step), bound);
+        };
+        const std::string path(1, static_cast<char>('a' + below("file", 2)));
+        const Names& names = m.files.state().names();
+        const Name file = names.contains(path) ? names.at(path) : m.put(path, "");
+        const std::uint64_t offset = 4000 * below("page", 2) + below("offset", 200);
+        switch (below("call", 6)) {
+          case 0: m.sync(path); break;
+          case 1: m.files.rename(path, path == "a" ? "b" : "a"); break;
+          case 2: m.files.resize(file, path, offset); break;
+          default:
+            m.files.write(file, path, offset, std::string(90, static_cast<char>('k' + step)));
+        }
+      }
+    };
+    EXPECT_TRUE(
+        std::ranges::includes(all_outcomes(work, FileSystemRules::kLinux), listed_outcomes(work)))
+        << seed;
+  }
 }
 
 }  // namespace

@@ -47,6 +47,11 @@ class FileModel final : public Model {
     mirror_.report_all_pages();
   }
 
+  // The output may acknowledge what the program has written to a mapping.
+  void before_output() override {
+    if (mirror_.has_observer()) mirror_.report_all_pages();
+  }
+
   std::optional<Nanos> next_deadline() const override {
     return mirror_.watches_pages() ? std::optional(next_report_) : std::nullopt;
   }

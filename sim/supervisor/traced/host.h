@@ -24,6 +24,8 @@ class Model {
   virtual void take(const Note& note) = 0;
   // When no thread can run. If this wakes one, the step may go on and call it again.
   virtual void settle() {}
+  // A command is about to print on its standard output, or to end.
+  virtual void before_output() {}
   virtual std::optional<Nanos> next_deadline() const { return std::nullopt; }
   // Before the host's processes are killed. Its notes still arrive.
   virtual void shut_down() {}

@@ -53,6 +53,7 @@ void Mirror::take(const Note& note) {
 void Mirror::on(const file_note::Mount& mount) {
   order_of_names_ = mount.order_of_names;
   reports_reads_ = mount.reports_reads;
+  has_observer_ = mount.has_observer;
   writes_until_failure_ = mount.failing_write;
   fails_for_space_ = mount.fails_for_space;
 }
@@ -276,6 +277,7 @@ void Mirror::report_all_pages() {
 void Mirror::report_changes(std::uint64_t id, std::int64_t from, std::int64_t to) {
   Held& held = held_.at(id);
   const Descriptor& file = held.file.handle;
+  bool is_first = true;
   for (std::int64_t at = from - from % kBlockBytes;
        at < to && (at = ::lseek(file.get(), at, SEEK_DATA)) >= 0 && at < to;) {
     const std::string piece =
@@ -287,7 +289,7 @@ void Mirror::report_changes(std::uint64_t id, std::int64_t from, std::int64_t to
       // A read of a hole gives it memory too.
       if (page.find_first_not_of('\0') != std::string_view::npos)
         space.take(*held.file.record, at, at + 1);
-      send(file_note::MappedPage{id, at, std::string(page)});
+      send(file_note::MappedPage{id, at, std::string(page), std::exchange(is_first, false)});
     }
   }
 }

@@ -75,6 +75,7 @@ class Mirror {
   bool must_see_reads() const { return read_error_ppm_ > 0 || reports_reads_; }
   // Counts a write, and begins the failure that is planned for it. False if that is EIO.
   bool begin_write(const RealFile& file);
+  bool has_observer() const { return has_observer_; }
   bool draws_error(bool is_write);
 
   // `then` runs at the start of a later step, outside of any thread.
@@ -152,6 +153,7 @@ class Mirror {
   std::map<std::uint64_t, Then> requests_;
   std::uint64_t last_request_ = 0;
   bool reports_reads_ = false;
+  bool has_observer_ = false;
   std::int64_t writes_until_failure_ = -1;
   bool fails_for_space_ = false;
   bool has_failed_syncs_ = false;

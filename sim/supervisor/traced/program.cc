@@ -126,6 +126,7 @@ void Program::pass_output(CommandId command, FileKind stream, std::string bytes)
   if (host == nullptr)
     return is_log ? write_all(STDERR_FILENO, bytes) : streams.standard.at(0).add_output(bytes);
   if (is_log) return host->send(process_note::Log{command, std::move(bytes)});
+  for (const auto& model : host->models) model->before_output();
   host->send(process_note::Output{command, std::move(bytes)});
 }
 
@@ -345,6 +346,7 @@ void Program::end_command(CommandId command, int status) const {
                       : fmt::format("the program was killed by signal {} ({})", WTERMSIG(status),
                                     ::strsignal(WTERMSIG(status)))};
   }
+  for (const auto& model : host->models) model->before_output();
   host->send(process_note::Ended{command, status});
 }
 

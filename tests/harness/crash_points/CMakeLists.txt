@@ -1,0 +1,1 @@
+plumbline_script(commands PROGRAMS CASES Bugs Tools Mistakes Tests)

@@ -1,0 +1,210 @@
+"""`plumbline crash --run` and `plumbline sim --run`: commands_test.py PROGRAMS [CLASS]."""
+
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import unittest
+import xml.etree.ElementTree
+
+from support import ROOT, Place, main
+from support.program import SKIPPED
+
+PAGE = (ROOT / "docs/testing/crash-points.md").read_text("utf-8")
+PYTHON = "/usr/bin/python3 -SI"
+FAILS, POSIX = "--fail-calls", "--file-system=posix"
+# The kind of programs.py, its bug, the one failure that this causes, and the options that it needs.
+BUGS = (
+    ("snapshot", "renames-unsynced-file", "lost-write-of-new"),
+    ("snapshot", "unsynced-rename", "lost-rename-to-state"),
+    ("header", "header-after-creation", "not-atomic-after-creation-of-meta"),
+    ("log", "refuses-torn-end", "lost-write-of-log"),
+    ("log", "rewrites-in-recovery", "in-recovery/not-atomic-after-truncation-of-log"),
+    ("log", "unsynced-creation", "lost-creation-of-log", POSIX),
+    ("commit", "commits-first", "lost-write-of-values"),
+    ("mapped", "prints-before-msync", "lost-write-of-state"),
+    ("log", "ignores-short-write", "failed-write-of-log", FAILS),
+    ("log", "repeats-failed-sync", "failed-sync-of-log", FAILS),
+    ("journal", "recovers-from-cache", "failed-sync-of-state", FAILS),
+)
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.place = self.enterContext(Place())
+        self.output = ""
+
+    def plumbline(self, *words, code):
+        ran = self.place.run(self.place.programs / "plumbline", *words, text=True, timeout=None)
+        self.output = ran.stdout + ran.stderr
+        self.assertEqual(ran.returncode, code, self.output)
+        return self.output
+
+    def crash(self, run, check, *words, code):
+        return self.plumbline("crash", "--run", run, "--check", check, "--jobs=1", *words, code=code)
+
+    def causes(self, out="out/crash"):
+        suite = json.loads((self.place.path / out / "suite.json").read_text("utf-8"))
+        return sorted(one["identity"].split("/", 3)[3] for one in suite["clusters"])
+
+    def write(self, name, text):
+        (self.place.path / name).write_text(text, "utf-8")
+
+
+class Bugs(Case):
+    def crash_program(self, kind, bug, *options, code):
+        shutil.copy(pathlib.Path(__file__).with_name("programs.py"), self.place.path)
+        self.place.environment["BUG"] = bug
+        self.crash(f"{PYTHON} programs.py {kind} work", f"{PYTHON} programs.py {kind} check",
+                   *options, code=code)
+        self.assertIn("(100.0 %)", self.output)
+
+    def test_each_bug_is_reported_with_its_cause(self):
+        for kind, bug, cause, *options in BUGS:
+            with self.subTest(bug):
+                self.crash_program(kind, bug, *options, code=1)
+                self.assertIn(cause, self.causes())
+                # A step that is not atomic also leaves unsynced bytes for a moment.
+                self.assertLessEqual(len(self.causes()), 2 if "atomic" in cause else 1, self.output)
+                if POSIX in options:
+                    self.assertIn("this failure needs --file-system posix", self.output)
+
+    def test_no_correct_program_fails(self):
+        for kind, *options in sorted({(kind, *options) for kind, _, _, *options in BUGS}):
+            with self.subTest(kind, options=options):
+                self.crash_program(kind, "", *options, code=0)
+
+
+class Tools(Case):
+    """With the example of the manual."""
+
+    def setUp(self):
+        super().setUp()
+        for name, text in re.findall(r"```sh\n# (\w+\.sh)\n(.*?)```", PAGE, re.DOTALL):
+            self.write(name, text)
+
+    def crash_example(self, *words, code):
+        return self.crash("sh work.sh", "sh check.sh", *words, code=code)
+
+    def fix(self):
+        work = (self.place.path / "work.sh").read_text("utf-8")
+        self.write("work.sh", work.replace("  mv ", '  sync "$DATA/new"\n  mv '))
+
+    def test_a_failure_is_shown_replayed_and_retested(self):
+        self.assertIn(re.search(r"```text\n(VIOLATION.*?)```", PAGE, re.DOTALL)[1],
+                      self.crash_example("--ledger=ledger.db", code=1))
+        run = "out/crash/runs/crash-0x2"
+        junit = xml.etree.ElementTree.parse(self.place.path / "out/crash/junit.xml")
+        self.assertIn("lost bytes 0 to 1", next(junit.iter("failure")).get("message"))
+        page = (self.place.path / run / "report.html").read_text("utf-8")
+        self.assertRegex(page, r'class="call-blamed"[^>]*><title>call 10: a write of 2 bytes')
+        self.assertIn("identical to the recorded run", self.plumbline("replay", run, code=1))
+        self.plumbline("replay", run, "--disk=disk", code=0)
+        self.assertEqual((self.place.path / "disk/data/state").read_bytes(), b"")
+        self.assertIn("name a new directory", self.plumbline("replay", run, "--disk=disk", code=2))
+        self.assertIn("not fixed", self.plumbline("retest", run, code=1))
+        self.fix()
+        self.assertIn("fixed: fails on 0 of", self.plumbline("retest", run, code=0))
+        self.assertRegex(self.crash_example("--ledger=ledger.db", "--out=later", code=0),
+                         "(?i)fixed.*lost-write-of-new")
+
+    def test_shards_add_up_to_the_whole(self):
+        self.fix()
+        whole = re.search("checked .* disks", self.crash_example(code=0))[0]
+        for shard in (1, 2):
+            self.assertIn("only the part of 1 of 2 shards",
+                          self.crash_example(f"--shard={shard}/2", f"--out=part{shard}", code=0))
+        self.assertIn(whole + "\n", self.plumbline("merge", "part1", "part2", "--out=all", code=0))
+
+    def test_a_short_campaign_names_its_share_and_goes_on(self):
+        self.assertRegex(self.crash_example("--max-failures=1", code=1),
+                         "checked 0 of 13 crash points .* on 2 disks; rare calls came first")
+        self.assertIn("checked 13 of 13", self.crash_example(code=1))
+        self.assertIn("skipped 2 seeds", self.output)
+
+    def test_the_current_folder_is_on_the_simulated_disk(self):
+        self.write("a 'b", "old")
+        self.crash('echo new >"a \'b"', 'grep -q -e old -e new "a \'b"', code=1)
+        self.assertIn("./a 'b", self.output)
+        self.assertEqual((self.place.path / "a 'b").read_text("utf-8"), "old")
+
+    def test_the_setup_is_durable_and_variables_reach_the_commands(self):
+        self.place.environment["WORD"] = "kept"
+        self.crash("echo >$DATA/other", 'grep -q kept $DATA/f && cmp - "$PRINTED"',
+                   "--setup=echo $WORD >$DATA/f", code=0)
+
+
+class Mistakes(Case):
+    def test_each_is_named_before_any_disk_is_checked(self):
+        self.write("windows.sh", "cd $DATA\r\nset -e\r\n")
+        writes = "echo a >$DATA/f"
+        for run, check, told in (
+                ("sh missing.sh", "true", "the work fails without any fault.*\n.*\n.*missing.sh"),
+                ("sh windows.sh", "true", "Windows line ends"),
+                ("echo >$TMPDIR/f", "true", "the work changes no file"),
+                ("sleep 100", "true", "has not ended after 5 simulated seconds.*raise --time"),
+                (writes, "false", "the check fails after the whole work"),
+                (writes, "test -e $DATA/f", "the check fails before the work has begun.*--setup"),
+                (writes, " ", "--check: is empty")):
+            with self.subTest(run, check=check):
+                self.assertRegex(self.crash(run, check, "--time=5", code=2), told)
+                self.assertFalse((self.place.path / "out/crash/results.jsonl").exists())
+
+    def test_a_recovery_that_never_ends_fails(self):
+        self.crash("echo a >$DATA/f", "until [ ! -e $DATA/f ] || [ -s $DATA/f ]; do sleep 1; done",
+                   "--time=5", "--max-failures=1", code=1)
+        self.assertIn("The check ends with a hang", self.output)
+
+    def test_a_check_that_can_find_little_is_pointed_out(self):
+        self.crash("echo a >$DATA/f; echo b >$DATA/f; echo a; echo b", "true", code=0)
+        self.assertIn("the work has printed nothing before its last", self.output)
+        self.assertIn("the check also passes if the whole work is lost", self.output)
+
+
+class Tests(Case):
+    RACE = """
+        #include <pthread.h>
+        static volatile int count;
+        static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+        static void* add(void* locks) {
+          for (int i = 0; i < 100; ++i) {
+            if (locks) pthread_mutex_lock(&mutex);
+            count = count + 1;
+            if (locks) pthread_mutex_unlock(&mutex);
+          }
+          return 0;
+        }
+        int main(int argc, char** argv) {
+          pthread_t other;
+          pthread_create(&other, 0, add, argv[1]);
+          add(argv[1]);
+          pthread_join(other, 0);
+          return count != 200;
+        }"""
+
+    def sim(self, line, *words, code):
+        return self.plumbline("sim", "--run", line, "--jobs=1", "--max-failures=1", *words, code=code)
+
+    def test_a_race_fails_from_a_seed_and_names_its_function(self):
+        self.write("race.c", self.RACE)
+        self.assertEqual(self.place.run("g++", "-xc", "-pthread", "race.c", "-orace").returncode, 0)
+        self.sim("./race", "--faults=none", "--seeds=5", code=0)
+        run = re.search(r"replay:  plumbline replay (\S+)", self.sim("./race", code=1))[1]
+        self.assertIn("identical to the recorded run", self.plumbline("replay", run, code=1))
+        self.assertRegex(self.plumbline("shrink", run, code=0) + self.plumbline(
+            "replay", run.replace("run.json", "shrunk.json"), code=1), r"add \(race\+0x")
+        self.sim("./race locks", "--seeds=10", code=0)
+
+    def test_a_command_that_cannot_start_or_end_is_named(self):
+        self.assertRegex(self.sim("./missing", code=2), "does not start.*\n.*\n.*missing: not found")
+        self.assertIn("--nodes has no meaning with --run", self.sim("true", "--nodes=3", code=2))
+        self.assertIn("hangs", self.sim("sleep 100", "--time=5", "--explain=0", code=1))
+
+
+if __name__ == "__main__":
+    if subprocess.run(["unshare", "-Urnm", "true"], check=False).returncode != 0:
+        print("skipped: this machine forbids user namespaces")
+        sys.exit(SKIPPED)
+    main("programs")

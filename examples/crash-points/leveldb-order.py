@@ -1,0 +1,14 @@
+#!/usr/bin/python3
+# The puts that survive must be the first ones. Each log takes about two of these values.
+import os
+import sys
+import plyvel
+KEYS = [b"a", b"b", b"c", b"d"]
+db = plyvel.DB(os.environ["DATA"], create_if_missing=True, write_buffer_size=65536)
+if sys.argv[1] == "work":
+    for key in KEYS:
+        db.put(key, key * 33000, sync=bool(os.getenv("CONTROL")))
+elif sys.argv[1] == "check":
+    found = [key for key, _ in db]
+    if found != KEYS[:len(found)]:
+        sys.exit(f"an earlier put is lost: the keys are {found}")

@@ -1,0 +1,18 @@
+#!/bin/sh
+# After a clean shutdown, PostgreSQL must start with its statistics.
+set -e
+cd "$DATA"
+as() { PATH=/usr/lib/postgresql/15/bin:$PATH setpriv --reuid postgres "$@"; }
+sql() { echo "$1" | as postgres --single -D . -c exit_on_error=on postgres 2>&1; }
+setup() { chown postgres: . && as initdb -N --wal-segsize 1 . && sql 'create table t ()'; }
+work() {
+  sql 'insert into t default values' >&2
+  if [ "$CONTROL" ]; then sync -f .; fi
+  echo stopped
+}
+check() {
+  grep -q stopped || return 0
+  said=$(sql 'select 1') || { echo "$said" && exit 1; }
+  ! echo "$said" | grep 'corrupted statistics file'
+}
+"$1"

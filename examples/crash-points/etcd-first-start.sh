@@ -4,15 +4,14 @@ set -e
 cd "$DATA"
 start_and_stop() {
   etcd --data-dir "$1" --logger zap --log-level error &
-  until curl --noproxy '*' -fs http://127.0.0.1:2379/health >/dev/null; do
-    kill -0 $! && sleep 0.2 || exit 1
-  done
+  curl --noproxy '*' -fs --retry 3 --retry-all-errors -m 2 http://127.0.0.1:2379/health >&2 ||
+    { if kill -9 $! 2>/dev/null; then echo "etcd is not healthy" >&2; fi; exit 1; }
   kill $! && wait
 }
 setup() { :; }
 work() {
-  start_and_stop "etcd${CONTROL:+.new}"
-  if [ "$CONTROL" ]; then sync -f . && mv etcd.new etcd; fi
+  if [ -z "$CONTROL" ] || [ -e etcd ]; then start_and_stop etcd; return; fi
+  rm -rf new && start_and_stop new && sync -f . && mv new etcd
 }
-check() { start_and_stop etcd; }
+check() { work; }
 "$1"

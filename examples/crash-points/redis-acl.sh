@@ -3,8 +3,8 @@
 set -e
 cd "$DATA"
 start() {
-  redis-server --bind 127.0.0.1 --save '' --aclfile users.acl >&2 &
-  until redis-cli ping >/dev/null 2>&1; do kill -0 $! && sleep 0.1 || exit 1; done
+  redis-server --bind 127.0.0.1 --loglevel warning --save '' --aclfile users.acl >&2 &
+  until redis-cli ping >/dev/null 2>&1; do kill -0 $! 2>&- && sleep 0.1 || exit 1; done
   trap 'redis-cli shutdown' EXIT
 }
 setup() { touch users.acl; }

@@ -7,7 +7,7 @@ start() {
     -Dzookeeper.preAllocSize=64 -Dorg.slf4j.simpleLogger.defaultLogLevel=error \
     -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar \
     org.apache.zookeeper.server.ZooKeeperServerMain 2181 . &
-  until ready 2>/dev/null; do kill -0 $! && sleep 0.5 || exit 1; done
+  until ready 2>/dev/null; do kill -0 $! 2>&- && sleep 0.5 || exit 1; done
   trap 'kill -9 $!' EXIT
 }
 ready() { bash -c 'exec 3<>/dev/tcp/127.0.0.1/2181; echo srvr >&3; grep -q Mode: <&3'; }

@@ -7,4 +7,5 @@ plumbline_script(one_line PROGRAMS CASES Faults Ending Declarations Hosts OwnWor
 plumbline_script(verdicts PROGRAMS CASES Some All)
 plumbline_script(worlds PROGRAMS CASES Bugs Cautions Phases Damage Folders Long)
 plumbline_script(gallery PROGRAMS CASES Gallery Defaults)
+plumbline_script(published PROGRAMS CASES Short Long)
 plumbline_script(simulated PROGRAMS CASES Tools Faults Plumbd Long)

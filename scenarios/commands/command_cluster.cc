@@ -120,7 +120,7 @@ void CommandCluster::fail_call() {
 }
 
 void CommandCluster::add_disk(crash::Afterwards afterwards, sim::DiskState disk) {
-  disk.wipe("tmp/");
+  disk.wipe("tmp/");  // the check writes there
   if (seen_.insert(sim::hash_files(disk)).second) disks_.emplace_back(afterwards, std::move(disk));
 }
 

@@ -52,6 +52,12 @@ class Words {
         bytes ? fmt::format("bytes {} to {} of {}, from ", with_commas(bytes->from),
                             with_commas(bytes->to - 1), shown_path(bytes->path, folder_))
               : "";
+    if (is_synced_at_once(index, point)) {
+      return fmt::format(
+          " It has lost {}{}. The program syncs that file next, so no sync is missing: the "
+          "recovery has to cope with a torn write.",
+          range, call_before(index, point));
+    }
     return fmt::format(
         " It has lost {}{}; an {} of {} after that call would have saved {}{}.", range,
         call_before(index, point), lost.is_mapped ? "msync" : "fsync",
@@ -100,6 +106,18 @@ class Words {
  private:
   std::string call_before(std::size_t index, std::size_t point) const {
     return index + 1 == point ? "that call" : call(index);
+  }
+
+  // Between the write and the sync of its file, the program only goes on writing that file.
+  bool is_synced_at_once(std::size_t write, std::size_t point) const {
+    const std::vector<sim::FileCall>& calls = log_.calls();
+    std::size_t next = write;
+    while (next < calls.size() && calls[next].kind == Kind::kWrite &&
+           calls[next].file == calls[write].file)
+      ++next;
+    return next >= point && next < calls.size() && calls[next].kind == Kind::kSync &&
+           calls[next].file == calls[write].file &&
+           log_.points()[point].acks == log_.points()[write].acks;
   }
 
   std::string late_sync(std::size_t point,

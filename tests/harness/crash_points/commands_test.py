@@ -65,9 +65,8 @@ class Bugs(Case):
         for kind, bug, cause, *options in BUGS:
             with self.subTest(bug):
                 self.crash_program(kind, bug, *options, code=1)
-                self.assertIn(cause, self.causes())
-                # A step that is not atomic also leaves unsynced bytes for a moment.
-                self.assertLessEqual(len(self.causes()), 2 if "atomic" in cause else 1, self.output)
+                self.assertEqual(self.causes(), [cause], self.output)
+                self.assertEqual("cope with a torn write" in self.output, "torn" in bug)
                 if POSIX in options:
                     self.assertIn("this failure needs --file-system posix", self.output)
 
@@ -94,7 +93,7 @@ class Tools(Case):
 
     def test_a_failure_is_shown_replayed_and_retested(self):
         self.assertIn(re.search(r"```text\n(VIOLATION.*?)```", PAGE, re.DOTALL)[1],
-                      self.crash_example("--ledger=ledger.db", code=1))
+                      self.crash_example("--ledger=ledger.db", code=1).replace("; new", ""))
         run = "out/crash/runs/crash-0x2"
         junit = xml.etree.ElementTree.parse(self.place.path / "out/crash/junit.xml")
         self.assertIn("lost bytes 0 to 1", next(junit.iter("failure")).get("message"))

@@ -44,6 +44,7 @@ CampaignRecord campaign_in(const Json& json) {
   }
   if (const Json& points = member(json, "crash_points"); points.is_object())
     record.crash_points = {count_in(points, "checked"), count_in(points, "all")};
+  record.crash_points_begun = count_in(member(json, "crash_points"), "begun");
   return record;
 }
 
@@ -117,6 +118,7 @@ std::string to_line(const CampaignRecord& record) {
                {"probes", probes}};
   if (record.crash_points)
     json["crash_points"] = {{"checked", record.crash_points->part},
+                            {"begun", record.crash_points_begun},
                             {"all", record.crash_points->whole}};
   return dumped(json);
 }
@@ -229,6 +231,8 @@ void add_crash_points(const std::vector<CampaignRecord>& records, SuiteSummary& 
       percent_text(share.part, share.whole), counted(summary.total(), "disk"));
   if (checked.size() < newest->shards)
     note += fmt::format(", but only the part of {} of {} shards", checked.size(), newest->shards);
+  if (newest->crash_points_begun > share.part)
+    note += fmt::format("; begun: {}", with_commas(newest->crash_points_begun));
   if (share.part < share.whole) note += "; rare calls came first; repeat the command to go on";
   summary.notes.insert(summary.notes.begin(), note);
 }

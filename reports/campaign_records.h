@@ -37,6 +37,7 @@ struct CampaignRecord {
       {};  // By name: each scenario with a program, as JSON.
   // Of `plumbline crash`, once it has ended: the points for which this shard has done its part.
   std::optional<Share> crash_points = {};
+  std::uint64_t crash_points_begun = 0;
 };
 
 // One line, without its end.

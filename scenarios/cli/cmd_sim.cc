@@ -298,6 +298,7 @@ Status run_campaign(CampaignOptions options, const TerminalOptions& terminal,
   const CampaignProgress& end = campaign.progress();
   if (ran) print_progress("%s", progress.finish(done(end), end.failures, elapsed()).c_str());
   if (counts_points) record.crash_points = {end.points_done, end.points};
+  record.crash_points_begun = end.points_begun;
   for (const std::string& run : end.abandoned) {
     complain(run + " was still running, and has no verdict; repeat the command to run it again");
   }
@@ -478,6 +479,7 @@ void make_front_of_crash(CLI::App& command, Program& program,
   arguments->out = "out/crash";
   add_limits_of_campaign(&command, arguments.get());
   command.get_option("--jobs")->description("number of disks that are checked at the same time");
+  command.get_option("--max-failures")->description("stop after this number of distinct failures");
   command.get_option("--time-budget")
       ->description("check no more disks after this number of seconds; 0: no limit")
       ->capture_default_str();

@@ -115,7 +115,7 @@ void CommandHost::begin(Errand errand, std::function<void(Outcome)> on_end) {
 void CommandHost::take_output(World& world, std::string_view bytes, bool is_stdout) {
   if (is_stdout) outcome_.output += bytes;
   if (outcome_.output.size() > kOutputBytesMax)
-    finish(programs::Stopped{"hang", "it has printed more than 64 MiB; let it print less"});
+    finish(programs::Stopped{"hang", "it has printed 64 MiB without an end; let it print less"});
   std::string& log = outcome_.log;
   if (log.size() > 2 * kLogBytesMax) log.erase(0, log.size() - kLogBytesMax);
   log += bytes;

@@ -20,12 +20,19 @@ constexpr Duration kRebootTime = seconds(10);
 // The trial of a test program only has to load its files.
 constexpr Duration kTrialOfTest = seconds(1);
 
+// The shell has these statuses for a program that it cannot start, or that is missing.
+bool does_not_start(const Outcome& outcome) {
+  return outcome.end && !outcome.end->by_signal &&
+         (outcome.end->code == 126 || outcome.end->code == 127);
+}
+
 Error refuse(const std::string& what, const Outcome& outcome, const std::string& advice) {
   std::string text = what + ", with " + outcome.ending();
   if (outcome.end && !advice.empty()) text += "; " + advice;
   if (outcome.stopped && outcome.stopped->kind != "hang")
     text = "cannot run: " + outcome.stopped->text;
-  if (outcome.log.find("\r") != std::string::npos)
+  // The shell does not find the interpreter of such a script.
+  if (outcome.log.find('\r') != std::string::npos || does_not_start(outcome))
     text += "\nif a script has Windows line ends, convert it with dos2unix";
   const std::string output = programs::last_lines_of(outcome.log);
   if (!output.empty()) text += "\nits last output:\n" + output.substr(0, output.size() - 1);
@@ -170,9 +177,7 @@ Status PreparedCommand::run_preflight() {
   Errand trial = work();
   trial.limit = std::min(trial.limit, kTrialOfTest);
   const Outcome outcome = run(trial, &inputs_);
-  // The shell has these statuses for a program that is missing, or that it cannot start.
-  const bool starts = outcome.end ? outcome.end->by_signal || outcome.end->code / 2 != 126 / 2
-                                  : outcome.stopped->kind == "hang";
+  const bool starts = outcome.end ? !does_not_start(outcome) : outcome.stopped->kind == "hang";
   return starts ? Status() : refuse("the command does not start", outcome, "");
 }
 

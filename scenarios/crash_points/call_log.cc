@@ -9,10 +9,15 @@ namespace {
 constexpr std::string_view kTemporary = "tmp/";
 // Without a copy to make, the size of the disk is measured only at every so many points.
 constexpr std::size_t kMeasureEvery = 256;
+// A copy also has the history of its unsynced writes, which count_pages() does not see.
+constexpr std::size_t kCopiesMax = 256;
 
 std::uint64_t count_pages(const sim::DiskState& disk) {
   std::uint64_t count = disk.names().size() + disk.pending_names().size();
-  for (const auto& [path, name] : disk.names()) count += name.file ? name.file->pages().size() : 0;
+  for (const auto& [path, name] : disk.names()) {
+    if (name.is_directory()) continue;
+    for (const auto& [number, slot] : name.file->pages()) count += 1 + slot.overwritten.size();
+  }
   return count;
 }
 
@@ -50,7 +55,7 @@ void CallLog::note_end(const sim::DiskState& disk, TrueTime at, std::uint64_t ac
 
 void CallLog::note_point(const sim::DiskState& disk, Point point) {
   const std::size_t number = repeated_ ? (*repeated_)++ : points_.size();
-  bool is_kept = pages_kept_ < pages_max_;
+  bool is_kept = pages_kept_ < pages_max_ && number < kCopiesMax;
   if (repeated_) {
     const bool repeats = number < points_.size() && points_[number].at == point.at &&
                          points_[number].acks == point.acks &&
@@ -69,7 +74,8 @@ void CallLog::note_point(const sim::DiskState& disk, Point point) {
 std::shared_ptr<const sim::DiskState> CallLog::disk_at(std::size_t point,
                                                        const std::vector<std::size_t>& next) {
   if (!disks_.contains(point) && point < points_.size() && run_) {
-    const std::size_t count = std::min<std::size_t>(next.size(), pages_max_ / largest_disk_);
+    const std::size_t count =
+        std::min<std::size_t>({next.size(), pages_max_ / largest_disk_, kCopiesMax});
     wanted_ = {next.begin(), next.begin() + static_cast<std::ptrdiff_t>(count)};
     wanted_.insert(point);
     disks_.clear();

@@ -15,7 +15,7 @@ using Failure = sim::CallFailure::Kind;
 
 constexpr std::size_t kRecoveriesMax = 16;
 constexpr std::size_t kRoundsOfRecovery = 2;
-constexpr std::size_t kLookAhead = 1'024;
+constexpr std::size_t kLookAhead = 256;
 constexpr std::size_t kRoundsUntilParts = 2;
 
 bool loses_part_of_file(const sim::CrashCase& lost) {

@@ -62,6 +62,10 @@ bool Campaign::draw_crash(std::uint64_t number) {
   progress_.points = seed.points;
   // A campaign that begins at a later seed has left out the rarest points.
   if (options_.first_seed == 1) points_drawn_ = seed.points_before;
+  if (seed.drawn && seed.drawn->points.size() < 2)
+    points_begun_.insert(seed.drawn->failing_call ? *seed.drawn->failing_call
+                                                  : seed.drawn->points.front().calls);
+  progress_.points_begun = points_begun_.size();
   if (!seed.drawn) next_ = job_count();
   return seed.drawn.has_value();
 }
@@ -142,7 +146,10 @@ Status Campaign::run(const std::function<bool()>& interrupted,
   const auto stop = [&] {
     const bool out_of_time = options_.time_budget_seconds != 0 &&
                              monotonic_seconds() - started >= options_.time_budget_seconds;
-    const bool enough = options_.failures_max != 0 && progress_.failures >= options_.failures_max;
+    // Many disks show one mistake.
+    const std::uint64_t failures =
+        options_.has_crash_points() ? identities_.size() : progress_.failures;
+    const bool enough = options_.failures_max != 0 && failures >= options_.failures_max;
     return out_of_time || enough || interrupted() || !written_;
   };
   ForkPool::Options limits = options_.pool;

@@ -61,6 +61,7 @@ struct CampaignProgress {
   // shard's.
   std::uint64_t points = 0;
   std::uint64_t points_done = 0;
+  std::uint64_t points_begun = 0;  // at least one of their cases
 };
 
 // The job of one seed of the campaign.
@@ -108,6 +109,7 @@ class Campaign {
   // CrashSeed::points_before of the jobs that run, and of the newest one.
   std::map<std::uint64_t, std::uint64_t> open_points_;
   std::uint64_t points_drawn_ = 0;
+  std::set<std::int64_t> points_begun_;
   LineFile results_;
   Status written_;  // the first error ends the campaign
 };

@@ -119,7 +119,7 @@ class Tools(Case):
 
     def test_a_short_campaign_names_its_share_and_goes_on(self):
         self.assertRegex(self.crash_example("--max-failures=1", code=1),
-                         "checked 0 of 13 crash points .* on 2 disks; rare calls came first")
+                         "checked 0 of 13 crash points .* on 2 disks; begun: 1; rare calls came first")
         self.assertIn("checked 13 of 13", self.crash_example(code=1))
         self.assertIn("skipped 2 seeds", self.output)
 
@@ -140,7 +140,7 @@ class Mistakes(Case):
         self.write("windows.sh", "cd $DATA\r\nset -e\r\n")
         writes = "echo a >$DATA/f"
         for run, check, told in (
-                ("sh missing.sh", "true", "the work fails without any fault.*\n.*\n.*missing.sh"),
+                ("sh missing.sh", "true", "(?s)the work fails without any fault.*missing.sh"),
                 ("sh windows.sh", "true", "Windows line ends"),
                 ("echo >$TMPDIR/f", "true", "the work changes no file"),
                 ("sleep 100", "true", "has not ended after 5 simulated seconds.*raise --time"),
@@ -197,7 +197,7 @@ class Tests(Case):
         self.sim("./race locks", "--seeds=10", code=0)
 
     def test_a_command_that_cannot_start_or_end_is_named(self):
-        self.assertRegex(self.sim("./missing", code=2), "does not start.*\n.*\n.*missing: not found")
+        self.assertRegex(self.sim("./missing", code=2), "(?s)does not start.*missing: not found")
         self.assertIn("--nodes has no meaning with --run", self.sim("true", "--nodes=3", code=2))
         self.assertIn("hangs", self.sim("sleep 100", "--time=5", "--explain=0", code=1))
 

@@ -17,6 +17,7 @@
 #include "scenarios/run/checkout.h"
 #include "scenarios/servers/prepared_server.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/workload/generated_client.h"
 
 namespace plumbline::cli {
 namespace {
@@ -168,6 +169,7 @@ Result<Scenario> scenario_of_crash_points(const CLI::App& crash, ServerArguments
   Scenario scenario = suite->front();
   scenario.program->server->pacing.reset();
   scenario.program->server->crash.emplace();
+  scenario.options[scenarios::kReadersOption] = 0;
   // An answer reaches its client before the next sync ends, so that the point before this sync has
   // that acknowledgement. And requests arrive during a sync, as a group commit needs.
   scenario.network = {.latency_us = 50, .slow_ppm = 0};
@@ -240,7 +242,7 @@ Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
 std::function<Result<Scenario>()> add_crashed_server_options(CLI::App& crash) {
   // Each disk repeats the run up to its point, so that run is small.
   const auto given = std::make_shared<ServerArguments>(
-      ServerArguments{.seconds = 1, .run = {.nodes = 1, .rate = 20, .client_count = "3"}});
+      ServerArguments{.seconds = 1, .run = {.nodes = 1, .rate = 20, .client_count = "2"}});
   const std::string usual_group = crash.option_defaults()->get_group();
   crash.option_defaults()->group(kServerGroup);
   crash.add_option("--server", given->script,

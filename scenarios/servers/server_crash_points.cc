@@ -10,8 +10,7 @@
 namespace plumbline::servers {
 namespace {
 
-// Meanwhile the clients learn of the final phase, so that they leave the recovery alone.
-constexpr Duration kDownFor = milliseconds(100);
+constexpr Duration kDownFor = milliseconds(1);
 
 }  // namespace
 
@@ -27,7 +26,10 @@ void ServerCluster::reach_crash_point(const sim::FileCall* next) {
   // setup_cluster() is not repeated after a crash.
   if (!calls_ || script_->is_setting_up()) return;
   const std::int64_t calls = (*calls_)++;
-  if (next == nullptr) calls_.reset();
+  if (next == nullptr) {
+    calls_.reset();
+    recorder().stages().paused.clear();
+  }
   if (points_passed_ < crash_run_->points.size()) {
     const scenarios::CrashPoint& point = crash_run_->points[points_passed_];
     if (point.calls == calls) lose_power_at(point);
@@ -60,6 +62,8 @@ void ServerCluster::lose_power_at(const scenarios::CrashPoint& point) {
   simulation().cut_power(kCrashedNode, std::move(crashed->disk), std::move(crashed->losses));
   script_->forget(kCrashedNode);
   run_->skip_faults();
+  // Until the node is ready, so that the calls of a recovery are not those of new requests.
+  for (const scenarios::ClientSlot& slot : clients()) recorder().stages().paused.insert(slot.id);
   at(now() + kDownFor, [this, fault] {
     start(kCrashedNode);
     fault_ended(fault, /*struck=*/true);

@@ -177,6 +177,9 @@ class FakeCluster : public Cluster, public Group {
   void pause_client(std::uint32_t, bool begins) override { lasting += begins ? 1 : -1; }
   void set_own_fault(const Fault&, NodeId, bool begins) override { lasting += begins ? 1 : -1; }
   bool has_own_fault_struck(const Fault&) const override { return true; }
+  void crash_at_call(const Fault& fault, UniqueFunction<void(NodeId)> struck) override {
+    struck(NodeId(fault.nodes.front()));
+  }
   void insert_other_disk(NodeId id) override { told("other disk", id); }
   void insert_own_disk(NodeId id) override { told("own disk", id); }
   Group* group() override { return this; }

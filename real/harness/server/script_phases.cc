@@ -19,6 +19,8 @@ constexpr Duration kStoreObservedAfter = seconds(1);
 // The clients get a moment to write what the next fault may then lose.
 constexpr Duration kServedFor = milliseconds(300);
 
+constexpr const char* kAfterEarlyCrash = "after an early crash, ";
+
 programs::Failure failed_start(std::string sentence) {
   return {scenarios::RunVerdict::kLiveness, "liveness", std::move(sentence), ""};
 }
@@ -206,7 +208,8 @@ void ScriptRun::follow_start() {
   }
   if (are_ready || script_.is_setting_up()) began_[Phase::kStart] = now();
   if (now() < began_[Phase::kStart] + world_.start_within) return;
-  std::string text = "not all servers were ready within " +
+  std::string text = std::string(world_.periods.empty() ? "" : kAfterEarlyCrash) +
+                     "not all servers were ready within " +
                      std::to_string(world_.start_within.ns / seconds(1).ns) +
                      " s; if they need longer, set START_WITHIN in the script; " +
                      (script_.has_recovered() ? world_.store->describe() : script_.explain_wait());
@@ -223,8 +226,9 @@ void ScriptRun::follow_start() {
 void ScriptRun::follow_preflight() {
   if (!stages_.failed_rehearsals.empty()) {
     const auto& [id, refusal] = *stages_.failed_rehearsals.begin();
+    const char* const when = world_.periods.empty() ? "before the first fault, " : kAfterEarlyCrash;
     const std::string client = "c" + std::to_string(id);
-    return fail(failed_start("before the first fault, " + for_terminal(refusal) + "; " +
+    return fail(failed_start(when + for_terminal(refusal) + "; " +
                              advice_for_preflight(world_.recorder.history()) +
                              "; the log of the client " + client + " is " + log_of(client) +
                              world_.clients.commands->last_output(log_of(client))));

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <ctime>
@@ -21,10 +22,15 @@
 namespace plumbline::programs::supervisor {
 namespace {
 
-constexpr itimerval kEachMillisecond{{0, 1'000}, {0, 1'000}};
-constexpr unsigned kTicksPerCheck = 100;
+constexpr std::chrono::microseconds kTickPeriod(1'000);
+constexpr std::chrono::microseconds kCheckPeriod(100'000);
 
 volatile std::sig_atomic_t has_ticked = 0;
+
+void set_next_tick(std::chrono::microseconds delay) {
+  const itimerval timer{{0, kTickPeriod.count()}, {0, delay.count()}};
+  ::setitimer(ITIMER_REAL, &timer, nullptr);
+}
 
 // The timer interrupts only waitpid, because other calls of the supervisor might end early. While
 // its signal is blocked and pending, the timer rests.
@@ -64,7 +70,7 @@ Children::Children(std::chrono::milliseconds hang_after, unsigned steps_on_one_c
   action.sa_handler = [](int) { has_ticked = 1; };
   ::sigaction(SIGALRM, &action, nullptr);
   mask_ticks(SIG_SETMASK);
-  ::setitimer(ITIMER_REAL, &kEachMillisecond, nullptr);
+  set_next_tick(kTickPeriod);
 }
 
 Children::~Children() {
@@ -119,12 +125,18 @@ std::optional<int> Children::wait(pid_t thread, const std::optional<Patience>& p
   const pid_t wanted = processes_.contains(thread) ? -1 : thread;
   std::optional<std::chrono::nanoseconds>
       before;  // most waits end before a tick, and read no clock
-  for (;;) {
-    if (const std::optional<int> status = wait_for_tick(wanted, thread)) return status;
+  for (bool is_tick_late = false;;) {
+    const std::optional<int> status = wait_for_tick(wanted, thread);
+    if (status && is_tick_late) set_next_tick(kTickPeriod);
+    if (status) return status;
     if (!patience) continue;
     const std::chrono::nanoseconds used = cpu_time_of(patience->process);
     if (!before) before = used;
-    if (used - *before >= patience->cpu_time) return std::nullopt;
+    const auto left =
+        std::chrono::ceil<std::chrono::microseconds>(*before + patience->cpu_time - used);
+    if (left.count() <= 0) return std::nullopt;
+    is_tick_late = left > kTickPeriod;  // each tick takes the core from the thread
+    if (is_tick_late) set_next_tick(std::min(left, kCheckPeriod));
   }
 }
 
@@ -137,7 +149,7 @@ std::optional<int> Children::wait_for_tick(pid_t wanted, pid_t thread) {
     mask_ticks(SIG_BLOCK);
     if (found < 0) {
       has_ticked = 0;
-      if (++ticks_ % kTicksPerCheck == 0) check_cpu_time(thread);
+      check_cpu_time(thread);
       return std::nullopt;
     }
     early_[found] = status;
@@ -154,6 +166,9 @@ int Children::wait_for_birth(pid_t thread) {
 }
 
 void Children::check_cpu_time(pid_t thread) {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < next_check_) return;
+  next_check_ = now + kCheckPeriod;
   std::chrono::nanoseconds used = cpu_time_of(0);
   for (const pid_t process : processes_) used += cpu_time_of(process);
   if (!cpu_time_before_) cpu_time_before_ = used;

@@ -62,7 +62,7 @@ class Children {
   std::optional<std::chrono::nanoseconds> cpu_time_before_;
   cpu_set_t allowed_cores_{};
   unsigned steps_ = 0;
-  unsigned ticks_ = 0;
+  std::chrono::steady_clock::time_point next_check_;
   int core_ = -1;
   bool traps_cpuid_ = false;
   std::set<pid_t> processes_;

@@ -93,6 +93,7 @@ struct Cluster {
   bool is_back = false;  // It was fixed, and is not new.
   // The folder of the first seed after shrinking, with its chain of causes; empty if there is none.
   std::string explained_run = {};
+  std::string preemptions = {};  // where that run has them: "at add (server+0x11a9)"
 
   const std::string& key() const { return identity.empty() ? signature : identity; }
   const SeedLine& first() const { return examples.front(); }

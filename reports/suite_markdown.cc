@@ -53,6 +53,8 @@ std::string cluster_text(const Cluster& cluster, const std::string& status) {
   if (!cluster.identity.empty()) out += "Identity: " + text_cell(cluster.identity) + "\n\n";
   if (!cluster.explained_run.empty())
     out += "Shrunk and explained: " + text_cell(cluster.explained_run) + "/report.html\n\n";
+  if (!cluster.preemptions.empty())
+    out += "The shrunk run preempts " + text_cell(cluster.preemptions) + "\n\n";
   for (const Trait& trait : cluster.traits) out += "- has " + text_cell(trait.text()) + "\n";
   if (!cluster.traits.empty()) out += "\n";
   if (!cluster.frequent_faults.empty()) {

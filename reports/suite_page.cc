@@ -96,6 +96,8 @@ std::string cluster_html(const Cluster& cluster, const std::string& status) {
     html += "<p><b>" + link_to(cluster.explained_run, "The shrunk run, with its chain of causes") +
             "</b></p>\n";
   }
+  if (!cluster.preemptions.empty())
+    html += "<p>It preempts " + markup(cluster.preemptions) + ".</p>\n";
   if (!cluster.identity.empty())
     html += "<p>Identity: <code>" + markup(cluster.identity) + "</code></p>\n";
   std::string traits;

@@ -135,6 +135,8 @@ std::string cluster_lines(const SuiteSummary& summary, const Cluster& cluster, b
   if (!cluster.frequent_faults.empty()) {
     out += "  most frequent faults: " + plain(cluster.frequent_faults) + "\n";
   }
+  if (!cluster.preemptions.empty())
+    out += "  the shrunk run preempts " + plain(cluster.preemptions) + "\n";
   if (!cluster.first().replay.empty()) out += "  replay:  " + plain(cluster.first().replay) + "\n";
   if (summary.crash_points && !cluster.first().run.empty())
     out += "  files:   " + plain(cluster.first().replay) + " --disk disk\n";

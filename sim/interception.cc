@@ -19,7 +19,7 @@ constexpr trace::Kind kCopyKept{"moment.copied", "fault {a} keeps a copy of {b:n
 constexpr trace::Kind kAnswerHeld{"moment.answer_held",
                                   "fault {a} holds back the answer of n{c} to {b:name}"};
 constexpr trace::Kind kPreempted{"moment.preempted",
-                                 "thread {a} is preempted for {b:ms} at {c:name}+0x{d:x}"};
+                                 "thread {a} is preempted for {b:ms} at {c:name}"};
 
 }  // namespace
 
@@ -100,9 +100,8 @@ std::optional<PreemptionOrder> Interception::take_preemption_order(const Machine
 
 void Interception::note_preemption(const Machine& machine, const Preemption& preemption) {
   if (!applies_to(machine)) return;
-  const std::string module = preemption.module.empty() ? "generated code" : preemption.module;
   engine_.tell(machine.id, machine.incarnation, kPreempted, preemption.thread, preemption.hold_ns,
-               engine_.trace.name(module), preemption.offset);
+               engine_.trace.name(preemption.place));
   // The name depends on the debug symbols of the machine, so the hash must not cover it.
   if (TraceDetails* const details = engine_.trace.details();
       details && !preemption.function.empty())

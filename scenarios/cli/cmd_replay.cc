@@ -21,6 +21,7 @@
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/run/checkout.h"
 #include "scenarios/run/disk_files.h"
+#include "scenarios/run/fault_text.h"
 #include "scenarios/spec/seeds.h"
 #include "sim/simulated_code.h"
 
@@ -150,6 +151,11 @@ std::string text_of_verdict(const scenarios::RunFile& file, const Replayed& repl
     text += "  " + reports::plain(result.stalls[i].text) + "\n";
   for (const std::string_view line : reports::lines_of(result.nodes))
     text += "  " + reports::plain(line) + "\n";
+  for (const scenarios::FaultPeriod& period : result.fault_periods) {
+    if (period.fault.kind != scenarios::FaultKind::kPreempt) continue;
+    text += fmt::format("{} {}\n", reports::counted(period.picks.size(), "preemption"),
+                        scenarios::describe_meeting(period.fault, period.met));
+  }
   for (const std::string& caution : result.cautions) text += "note: " + caution + "\n";
   if (!result.last_output.empty()) text += "its last output:\n" + result.last_output;
   if (replayed.death) text += death_text(*replayed.death, result.sentence);

@@ -104,7 +104,10 @@ void print_end(const ShrinkArguments& arguments, const scenarios::Scenario& give
                  : ", too few for a retest to prove a fix; another seed may be better");
   print_text("%s, %s\nreplay: %s\n", end.smallest.verdict.c_str(), end.smallest.property.c_str(),
              end.smallest.replay.c_str());
-  if (!page.empty()) print_text("report: %s\n", page.c_str());
+  if (page.empty()) return;
+  if (const std::string places = preemptions_in(fs::path(page).parent_path()); !places.empty())
+    print_text("it preempts %s\n", reports::plain(places).c_str());
+  print_text("report: %s\n", page.c_str());
 }
 
 Exit run_shrink(const Program& program, ShrinkArguments arguments) {

@@ -185,7 +185,10 @@ void FollowUp::add_results(reports::SuiteSummary& summary) const {
   for (Cluster& cluster : summary.clusters) {
     const fs::path folder = folder_of(out, cluster);
     if (folder.empty()) continue;
-    if (is_explained(folder)) cluster.explained_run = cluster.first().run + "/shrunk";
+    if (is_explained(folder)) {
+      cluster.explained_run = cluster.first().run + "/shrunk";
+      cluster.preemptions = preemptions_in(folder / "shrunk");
+    }
     Result<RunFile> run = scenarios::load_run(folder / "run.json");
     if (!run || run->is_edited) continue;
     run->replay.clear();

@@ -1,5 +1,7 @@
 #include "scenarios/cli/shrunk_run.h"
 
+#include "reports/json_fields.h"
+#include "reports/text.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/explore/run_outcome.h"
@@ -21,6 +23,17 @@ std::string record_shrunk_run(const Program& program, const scenarios::RunFile& 
   scenarios::ForkPool({}).run_all(
       {scenarios::trace_completing_job(program.systems, directory, outcome->events)});
   return write_run_page(directory);
+}
+
+std::string preemptions_in(const std::string& directory) {
+  const reports::Json verdict =
+      reports::parsed(reports::file_content(directory + "/verdict.json").value_or(""));
+  std::string places;
+  for (const reports::Json& fault : reports::member(verdict, "faults")) {
+    if (reports::text_in(fault, "kind") != name_of(scenarios::FaultKind::kPreempt)) continue;
+    places += (places.empty() ? "" : "; ") + reports::text_in(fault, "amount_text");
+  }
+  return places;
 }
 
 }  // namespace plumbline::cli

@@ -12,4 +12,8 @@ namespace plumbline::cli {
 std::string record_shrunk_run(const Program& program, const scenarios::RunFile& file,
                               const std::string& directory);
 
+// Where the run in that directory has preempted threads: "at add (server+0x11a9)". Empty if
+// nowhere.
+std::string preemptions_in(const std::string& directory);
+
 }  // namespace plumbline::cli

@@ -65,6 +65,23 @@ std::vector<TimedLine> last_faults(const reports::Trace& trace, std::int64_t end
   return lines;
 }
 
+// The last ones during the operations of the witness.
+std::vector<TimedLine> preemptions_during(const checker::History& history,
+                                          const std::vector<std::uint64_t>& witness,
+                                          const reports::Trace& trace, std::size_t most) {
+  std::vector<TimedLine> lines;
+  for (auto record = trace.records.rbegin(); record != trace.records.rend() && lines.size() < most;
+       ++record) {
+    const auto is_open = [&](std::uint64_t index) {
+      const checker::Operation& one = history.operations[index];
+      return reports::TimeWindow{one.invoked_at, one.returned_at}.contains(record->time_ns);
+    };
+    if (std::ranges::any_of(witness, is_open) && trace.name_of(*record) == "moment.preempted")
+      lines.insert(lines.begin(), line_of_record(trace, *record));
+  }
+  return lines;
+}
+
 }  // namespace
 
 std::vector<std::string> witness_lines(const checker::History& history,
@@ -85,6 +102,9 @@ std::vector<std::string> witness_lines(const checker::History& history,
   for (TimedLine& fault :
        last_faults(trace, last_call_ns, std::min(kFaultLinesMax, lines_max - timed.size())))
     timed.push_back(std::move(fault));
+  for (TimedLine& preemption : preemptions_during(
+           history, witness, trace, std::min(kFaultLinesMax, lines_max - timed.size())))
+    timed.push_back(std::move(preemption));
   if (timed.size() + 2 * witness.size() <= lines_max) {
     std::set<const reports::TraceRecord*> messages;
     for (const std::uint64_t index : witness)

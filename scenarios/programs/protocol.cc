@@ -67,10 +67,10 @@ std::vector<std::string> inputs_in(const Json& json) {
 std::vector<sim::Preemption> preemptions_in(const Json& json) {
   std::vector<sim::Preemption> all;
   for (const Json& one : member(json, "preempted")) {
-    if (!one.is_array() || one.size() != 6 || !one[3].is_string() || !one[5].is_string()) continue;
+    if (!one.is_array() || one.size() != 5 || !one[3].is_string() || !one[4].is_string()) continue;
     const auto number = [&](std::size_t i) { return integer_of(one[i]).value_or(0); };
     all.push_back({static_cast<std::uint32_t>(number(0)), static_cast<int>(number(1)), number(2),
-                   one[3], static_cast<std::uint64_t>(number(4)), one[5]});
+                   one[3], one[4]});
   }
   return all;
 }

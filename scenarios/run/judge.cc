@@ -71,6 +71,11 @@ void SimRun::tally(RunResult& result) const {
   add_tallies(result, cluster_.recorder().history(), nemesis_);
   for (auto& [kind, tally] : result.faults)
     tally.is_by_chance = std::ranges::count(scenario_.drawn_kinds, kind) != 0;
+  // A program with one thread cannot have this one of the default faults, and needs no caution.
+  std::erase_if(result.faults, [](const auto& entry) {
+    const auto& [kind, tally] = entry;
+    return kind == FaultKind::kPreempt && tally.is_by_chance && tally.struck == 0;
+  });
   cluster_.revise_faults(result);
   const auto& probes = trace::Probe::all();
   const auto& counts = simulation.trace().probe_counts();

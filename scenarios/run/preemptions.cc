@@ -1,7 +1,6 @@
 #include "scenarios/run/preemptions.h"
 
 #include <set>
-#include <sstream>
 #include <string_view>
 
 #include "nodes/base/for_terminal.h"
@@ -13,9 +12,7 @@ namespace {
 constexpr Key kPreemptionEnabled("preemption.enabled");
 
 std::string describe_place(const sim::Preemption& one) {
-  std::ostringstream place;
-  place << one.module << (one.module.empty() ? "0x" : "+0x") << std::hex << one.offset;
-  return for_terminal(one.function.empty() ? place.str() : one.function + " (" + place.str() + ")");
+  return for_terminal(one.function.empty() ? one.place : one.function + " (" + one.place + ")");
 }
 
 }  // namespace

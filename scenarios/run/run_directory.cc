@@ -131,7 +131,8 @@ Json targets_json(const Fault& fault, const Scenario& scenario) {
 
 Json fault_json(const FaultPeriod& period, const Scenario& scenario, TrueTime run_ended) {
   const TrueTime end = std::min(period.ended, run_ended);
-  std::string text = describe_amount(period.fault);
+  // The places of preemptions are long, and tell more than their budget.
+  std::string text = period.fault.kind == FaultKind::kPreempt ? "" : describe_amount(period.fault);
   if (!text.empty() && !period.met.empty()) text += "; ";
   text += describe_meeting(period.fault, period.met);
   return {{"id", period.fault.id},

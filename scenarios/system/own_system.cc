@@ -39,7 +39,7 @@ const char* missing_hook(const System& system, FaultKind kind) {
 
 bool can_simulate(const System& system, FaultKind kind) {
   const bool needs_other_store = kind == FaultKind::kOtherDisk || kind == FaultKind::kSiblingDisk;
-  return !needs_other_store && missing_hook(system, kind) == nullptr;
+  return !needs_other_store && kind != FaultKind::kPreempt && missing_hook(system, kind) == nullptr;
 }
 
 std::vector<FaultKind> ordinary_faults(const System& system) {

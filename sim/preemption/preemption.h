@@ -14,14 +14,13 @@ struct PreemptionOrder {
   std::vector<std::uint32_t> spared = {};  // the ids of preemptions that an override has removed
 };
 
-// A thread has lost its processor before the instruction at `offset`.
+// A thread has lost its processor before the instruction at `place`.
 struct Preemption {
   std::uint32_t id = 0;  // the same in runs that have other operations or other preemptions
   int thread = 0;
   std::int64_t hold_ns = 0;
-  std::string module = {};  // these three are those of symbols::Place
-  std::uint64_t offset = 0;
-  std::string function = {};
+  std::string place = {};     // "libc.so.6+0x88e4c", or only the address of generated code
+  std::string function = {};  // see symbols::Place
 };
 
 }  // namespace plumbline::sim

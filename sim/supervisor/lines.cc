@@ -54,8 +54,8 @@ std::string calls_member(std::string_view calls) {
 std::string preemptions_member(const std::vector<sim::Preemption>& preemptions) {
   std::string list;
   for (const sim::Preemption& one : preemptions) {
-    list += fmt::format("{}[{},{},{},{},{},{}]", list.empty() ? "" : ",", one.id, one.thread,
-                        one.hold_ns, quote_path(one.module), one.offset, quote_path(one.function));
+    list += fmt::format("{}[{},{},{},{},{}]", list.empty() ? "" : ",", one.id, one.thread,
+                        one.hold_ns, quote_path(one.place), quote_path(one.function));
   }
   return list.empty() ? "" : R"(,"preempted":[)" + list + "]";
 }
@@ -64,8 +64,9 @@ std::string preemptions_member(const std::vector<sim::Preemption>& preemptions) 
 sim::PreemptionOrder parse_order(std::string_view list) {
   std::vector<std::uint64_t> numbers;
   while (list != "]") {
-    const std::size_t end = list.find_first_of(",]", 1);
-    numbers.push_back(parse_number<std::uint64_t>(list.substr(1, end - 1)).value());
+    list.remove_prefix(list.find_first_not_of("[, "));
+    const std::size_t end = list.find_first_of(",]");
+    numbers.push_back(parse_number<std::uint64_t>(list.substr(0, end)).value());
     list.remove_prefix(end);
   }
   return {numbers.at(0),

@@ -13,7 +13,7 @@ std::uint64_t Walk::draw(const char* purpose, std::uint64_t bound) const {
 }
 
 int Walk::moves() const {
-  const std::uint64_t most = draw("is far", 64) == 0 ? 8'192 : 16 << 2 * draw("scale", 3);
+  const std::uint64_t most = draw("is far", 64) == 0 ? 8'192 : 32 << draw("scale", 5);
   return static_cast<int>(1 + draw("moves", most));
 }
 

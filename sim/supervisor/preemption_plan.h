@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "sim/preemption/preemption.h"
 #include "sim/supervisor/pace.h"
@@ -13,8 +14,8 @@ namespace plumbline::programs::supervisor {
 // to which a system call returns.
 //
 // All of a walk follows from the seed, its site, and its number among the walks from that site.
-// It therefore ends at the same instruction when the shrinker has removed operations or other
-// preemptions.
+// It therefore mostly ends at the same instruction when the shrinker has removed operations or
+// other preemptions.
 class Walk {
  public:
   Walk(std::uint64_t site, std::uint64_t key) : site_(site), key_(key) {}
@@ -53,12 +54,18 @@ class PreemptionPlan {
   // A spared preemption costs the same, so that it leaves no room for a new one.
   void charge(const Walk& walk, int steps, bool has_arrived);
   bool is_spared(const Walk& walk) const;
+  // The addresses that leaps from the walk's site have not reached before the thread's next stop.
+  // Later walks enter those calls and loops. Otherwise most would leap over a whole handler.
+  std::set<std::uint64_t>& vain_leaps(const Walk& walk) {
+    return sites_.at(walk.site()).vain_leaps;
+  }
 
  private:
   struct Site {
     std::uint64_t visits = 0;
     std::uint64_t walks = 0;
     Nanos spent = 0;
+    std::set<std::uint64_t> vain_leaps;
   };
 
   sim::PreemptionOrder order_;

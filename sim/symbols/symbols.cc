@@ -2,6 +2,7 @@
 
 #include <cxxabi.h>
 #include <elfutils/libdwfl.h>
+#include <fmt/format.h>
 
 #include <cstdlib>
 #include <filesystem>
@@ -15,14 +16,19 @@ namespace {
 constexpr Dwfl_Callbacks kLocalFiles{.find_elf = dwfl_linux_proc_find_elf,
                                      .find_debuginfo = dwfl_build_id_find_debuginfo};
 
-std::string demangled(const char* name) {
-  if (!std::string_view(name).starts_with("_Z")) return name;
+std::string demangled(std::string_view symbol) {
+  const std::string name(symbol.substr(0, symbol.find('@')));  // without its version
+  if (!name.starts_with("_Z")) return name;
   const std::unique_ptr<char, void (*)(void*)> plain(
-      abi::__cxa_demangle(name, nullptr, nullptr, nullptr), std::free);
+      abi::__cxa_demangle(name.c_str(), nullptr, nullptr, nullptr), std::free);
   return plain ? plain.get() : name;
 }
 
 }  // namespace
+
+std::string Place::text() const {
+  return fmt::format("{}{}{:#x}", module, module.empty() ? "" : "+", offset);
+}
 
 Symbols::~Symbols() { dwfl_end(session_); }
 

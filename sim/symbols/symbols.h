@@ -16,6 +16,9 @@ struct Place {
   std::uint64_t offset = 0;
   // Empty if no symbol covers it. Unlike the others, it depends on the installed debug symbols.
   std::string function = {};
+
+  // Without the function: "libc.so.6+0x88e4c".
+  std::string text() const;
 };
 
 // Names places in the code of other processes. It keeps the symbols that it has read for as long as

@@ -39,7 +39,7 @@ class RaftCluster : public SimCluster, public Group {
   // How often the disk was changed under the node's present identity; a wipe is more than once.
   std::uint64_t damages(NodeId node) const override;
 
-  bool can(FaultKind) const override { return true; }
+  bool can(FaultKind kind) const override { return kind != FaultKind::kPreempt; }
   std::optional<NodeId> leader() const override { return leader_of(GroupId(1)); }
   void wipe(NodeId node) override;
   Group* group() override { return this; }

@@ -24,7 +24,7 @@ std::optional<int> Preempter::run(Program& program, Thread& thread, int signal) 
   const Nanos now = program.scheduler.now();
   if (is_at_site) walk = plan_.visit(site_of(thread), now);
   for (; walk && plan_.can_afford(*walk, now); walk = walk->sequel()) {
-    const WalkEnd end = take_walk(program, thread, *walk);
+    const WalkEnd end = take_walk(program, thread, *walk, plan_.vain_leaps(*walk));
     plan_.charge(*walk, end.steps, end.kind == WalkEnd::kArrived);
     if (end.kind == WalkEnd::kStopped) return end.stop;
     if (end.kind == WalkEnd::kGaveUp) break;
@@ -36,9 +36,8 @@ std::optional<int> Preempter::run(Program& program, Thread& thread, int signal) 
 }
 
 void Preempter::preempt(Program& program, Thread& thread, const Walk& walk) {
-  auto [module, offset, function] = symbols_.place_of(thread.tid(), thread.registers().rip);
-  preemptions_.push_back(
-      {walk.id(), thread.id, walk.hold(), std::move(module), offset, std::move(function)});
+  const symbols::Place place = symbols_.place_of(thread.tid(), thread.registers().rip);
+  preemptions_.push_back({walk.id(), thread.id, walk.hold(), place.text(), place.function});
   program.scheduler.hold(walk.hold());
   thread.sequel = walk.sequel();
 }

@@ -1,8 +1,8 @@
 // Invariants:
 // - No instruction that reads or writes the flags as a whole runs with the trap flag. That includes
 //   `syscall`, so no clone and no signal frame inherits the flag.
-// - SIGTRAP is not blocked when a trap occurs, because the kernel would then unblock it and remove
-//   its handler. The program has its own mask in each system call, and after the walk.
+// - A Stepper exists whenever a trap can occur, but not during a system call, which may read or
+//   change the program's treatment of SIGTRAP.
 // - Breakpoints are those of the processor, so the program's code does not change.
 
 #include "sim/supervisor/traced/walker.h"
@@ -16,6 +16,7 @@
 #include <string_view>
 #include <utility>
 
+#include "sim/supervisor/traced/cycle.h"
 #include "sim/supervisor/traced/spin.h"
 
 namespace plumbline::programs::supervisor {
@@ -63,7 +64,8 @@ Instruction next_instruction(const Tracee& thread) {
 // Each function that moves the thread returns false if the walk has ended early.
 class Walker {
  public:
-  Walker(Program& program, Thread& thread) : program_(program), thread_(thread) {}
+  Walker(Program& program, Thread& thread, std::set<Word>& vain_leaps)
+      : program_(program), thread_(thread), vain_leaps_(vain_leaps) {}
 
   WalkEnd take(const Walk& walk) {
     if (program_.strace) program_.strace->switch_to(thread_.id);
@@ -71,7 +73,6 @@ class Walker {
     // The library of the clock takes the page for its own while it runs.
     for (int i = 0; goes_on && (i < walk.moves() || is_in_vdso()); ++i)
       goes_on = move(walk.leaps(i));
-    restore_mask();
     return end_;
   }
 
@@ -84,31 +85,40 @@ class Walker {
     switch (instruction.kind) {
       case Instruction::kPlain: return step();
       case Instruction::kSystemCall: return run_to(0);
-      case Instruction::kCall:
-        return step() && (!leaps || leap_to(::ptrace(PTRACE_PEEKDATA, thread_.tid(),
-                                                     thread_.registers().rsp, 0)));
-      case Instruction::kEndOfLoop: return leaps ? leap_to(next) : step();
+      case Instruction::kCall: return step() && (!leaps || !aim_at(return_address()) || leap());
+      case Instruction::kEndOfLoop: return leaps && aim_at(next) ? leap() : step();
       case Instruction::kNeedsLeap:
         if (set_breakpoint(next)) return run_to(next);
         break;
       case Instruction::kUnknown: break;
     }
-    end_.kind = WalkEnd::kGaveUp;
-    return false;
+    return give_up();
   }
 
   bool step() {
-    for (;;) {
-      const int status = thread_.step();
-      const int cause = count_stop(status);
-      if (cause == TRAP_TRACE) return true;
+    while (!stepper_->advance(1)) {
+      const int status = *std::exchange(stepper_->stop, {});
       // The first step after a system call may report only the end of that call.
-      if (cause != TRAP_BRKPT && status >> 16 != PTRACE_EVENT_STOP) return stop(status);
+      if (count_stop(status) != TRAP_BRKPT) return stop(status);
     }
+    ++end_.steps;
+    return true;
   }
 
-  // On a machine without breakpoints, the walk goes on by single steps.
-  bool leap_to(Word address) { return !set_breakpoint(address) || run_to(address); }
+  Word return_address() const {
+    return ::ptrace(PTRACE_PEEKDATA, thread_.tid(), thread_.registers().rsp, 0);
+  }
+
+  // For a leap that the walk can do without, as it must on a machine without breakpoints.
+  bool aim_at(Word address) {
+    target_ = address;
+    return !vain_leaps_.contains(address) && set_breakpoint(address);
+  }
+  bool leap() {
+    const bool has_arrived = run_to(target_);
+    if (!has_arrived) vain_leaps_.insert(target_);
+    return has_arrived;
+  }
 
   bool set_debug_register(int number, Word value) const {
     const std::size_t offset = offsetof(user, u_debugreg) + number * sizeof(Word);
@@ -134,7 +144,7 @@ class Walker {
         has_arrived = breakpoint == 0 && !thread_.will_repeat_call();
       } else if (cause == TRAP_HWBKPT) {
         has_arrived = true;
-      } else if (!status || *status >> 16 != PTRACE_EVENT_STOP) {
+      } else {
         goes_on = stop(status);
       }
     }
@@ -144,7 +154,7 @@ class Walker {
 
   // REQUIRES: the thread has stopped before a call, ahead of the filter.
   bool make_call() {
-    restore_mask();
+    stepper_.reset();
     const int status = thread_.run_to_result();
     const bool has_returned = count_stop(status) == kAtCall;
     // With --strace, the filter also stops the calls that would otherwise pass.
@@ -160,27 +170,12 @@ class Walker {
       if (!WIFSTOPPED(status) || status >> 16 != 0) return stop(status);
     }
     if (program_.strace) program_.strace->take_result(thread_.id, thread_, 0);
-    unblock_trap();
-    return true;
+    return stepper_.emplace(thread_).advance(0) || give_up();
   }
-
-  void unblock_trap() {
-    constexpr Word kTrap = Word{1} << (SIGTRAP - 1);
-    Word mask = 0;
-    ::ptrace(PTRACE_GETSIGMASK, thread_.tid(), sizeof mask, &mask);
-    if ((mask & kTrap) == 0) return;
-    own_mask_ = mask;
-    set_mask(mask & ~kTrap);
-  }
-  void restore_mask() {
-    if (own_mask_) set_mask(*std::exchange(own_mask_, {}));
-  }
-  void set_mask(Word mask) const { ::ptrace(PTRACE_SETSIGMASK, thread_.tid(), sizeof mask, &mask); }
 
   // Returns the si_code of a stop by SIGTRAP, and otherwise 0. The program's own have other codes.
   int count_stop(int status) {
-    // An interrupt that comes at a real time must not change the budget.
-    if (status >> 16 != PTRACE_EVENT_STOP) ++end_.steps;
+    ++end_.steps;
     siginfo_t info{};
     if (WIFSTOPPED(status) && status >> 8 == SIGTRAP)
       ::ptrace(PTRACE_GETSIGINFO, thread_.tid(), 0, &info);
@@ -188,6 +183,10 @@ class Walker {
   }
   static constexpr int kAtCall = SIGTRAP;  // the code before and after a system call
 
+  bool give_up() {
+    end_.kind = WalkEnd::kGaveUp;
+    return false;
+  }
   bool stop(std::optional<int> status) {
     end_.kind = WalkEnd::kStopped;
     end_.stop = status;
@@ -196,7 +195,9 @@ class Walker {
 
   Program& program_;
   Thread& thread_;
-  std::optional<Word> own_mask_;  // if it differs from the kernel's
+  std::set<Word>& vain_leaps_;
+  std::optional<Stepper> stepper_;
+  Word target_ = 0;
   WalkEnd end_;
 };
 
@@ -204,14 +205,11 @@ class Walker {
 
 // After EINTR, a call such as ppoll has yet to put back the mask that it had replaced.
 bool can_walk(const Thread& thread) {
-  constexpr Word kTrapFlag = 0x100;
-  const user_regs_struct& registers = thread.registers();
-  return !thread.will_repeat_call() && static_cast<long>(registers.rax) != -EINTR &&
-         (registers.eflags & kTrapFlag) == 0;
+  return !thread.will_repeat_call() && static_cast<long>(thread.registers().rax) != -EINTR;
 }
 
-WalkEnd take_walk(Program& program, Thread& thread, const Walk& walk) {
-  return Walker(program, thread).take(walk);
+WalkEnd take_walk(Program& program, Thread& thread, const Walk& walk, std::set<Word>& vain_leaps) {
+  return Walker(program, thread, vain_leaps).take(walk);
 }
 
 }  // namespace plumbline::programs::supervisor

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 
 #include "sim/supervisor/preemption_plan.h"
 #include "sim/supervisor/traced/program.h"
@@ -23,7 +24,8 @@ bool can_walk(const Thread& thread);
 
 // Moves the thread on by single steps, and by leaps to a breakpoint. The program cannot tell that
 // from a free run, and the result is the same with and without `replay --strace`.
+// It makes none of `vain_leaps`, and adds to them.
 // REQUIRES: can_walk(thread), and no signal is to be delivered.
-WalkEnd take_walk(Program& program, Thread& thread, const Walk& walk);
+WalkEnd take_walk(Program& program, Thread& thread, const Walk& walk, std::set<Word>& vain_leaps);
 
 }  // namespace plumbline::programs::supervisor

@@ -6,3 +6,10 @@ target_link_libraries(tiny_store PRIVATE Threads::Threads)
 plumbline_script(bugs PROGRAMS $<TARGET_FILE:tiny_store> CASES Short Long)
 plumbline_script(faults PROGRAMS $<TARGET_FILE:tiny_store>)
 plumbline_script(crashes PROGRAMS $<TARGET_FILE:tiny_store> CASES AtCalls Points Long)
+
+add_executable(tiny_races races.cc)
+target_compile_features(tiny_races PRIVATE cxx_std_20)
+target_compile_options(tiny_races PRIVATE -O0)
+target_link_libraries(tiny_races PRIVATE Threads::Threads)
+plumbline_script(races PROGRAMS $<TARGET_FILE:tiny_store> $<TARGET_FILE:tiny_races>
+  CASES Short Long)

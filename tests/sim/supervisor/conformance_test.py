@@ -3,7 +3,9 @@
 Each program of conformance/ prints the same natively and supervised, or is refused by name.
 """
 
+import itertools
 import os
+import re
 import subprocess
 
 from supervised import EXITED, Supervised
@@ -45,6 +47,27 @@ class Conformance(Supervised):
                 self.compare(name, refusal)
         refused = sum(map(bool, cases.values()))
         print(f"{len(cases) - refused} cases must be equal, and {refused} refused")
+
+    def preempted(self, name, seed, **more):
+        """Each new order has a new budget, and begins a walk at the first visit of each site."""
+        node = self.start([given.cases, name], {"seed": seed, "timed": True, **more}, seconds=0)
+        seeds = itertools.count(seed << 20)
+        node.run(members=lambda: {"preempt": [next(seeds), 1_000_000]})
+        return node
+
+    def test_single_steps_change_nothing_and_repeat(self):
+        names = [line[:-1] for line in self.natively() if line.startswith("stepped_")]
+        self.assertTrue(names)
+        for name, seed in itertools.product(names, range(SEEDS // 3)):
+            with self.subTest(name, seed=seed):
+                node = self.preempted(name, seed)
+                self.assertEqual((node.lines, node.last.get("text"), node.log()),
+                                 (self.natively(name), EXITED, ""))
+                modules = {place.partition("+")[0] for _, _, _, place, _ in node.preemptions}
+                self.assertIn(given.cases.name, modules)
+                self.assertFalse([one for one in modules if re.search("^0x|clock", one)], "the vDSO")
+                self.assertEqual(self.preempted(name, seed, strace=True).preemptions,
+                                 node.preemptions)
 
 
 main("supervise", "cases")

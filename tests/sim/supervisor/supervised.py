@@ -18,6 +18,7 @@ class Node:
     def __init__(self, process, log):
         self.process, self.log_file = process, log
         self.now, self.lines, self.last = 0, [], {}
+        self.preemptions = []
 
     def step(self, **members):
         line = json.dumps({"now_ns": self.now, "wall_ns": WALL + self.now, **members})
@@ -25,15 +26,17 @@ class Node:
         for line in self.process.stdout:
             if line.startswith(('{"done"', '{"stopped"')):
                 self.last = json.loads(line)
+                self.preemptions += self.last.get("preempted", [])
                 return
             self.lines.append(line[:-1])
         raise AssertionError(f"the supervisor ended without a last line: {self.log()}")
 
-    def run(self, seconds=1000):
+    def run(self, seconds=1000, members=dict):
+        """`members` returns further members for each step."""
         while self.last.get("wake_ns", float("inf")) <= seconds * SECOND:
             assert self.last["wake_ns"] > self.now
             self.now = self.last["wake_ns"]
-            self.step()
+            self.step(**members())
 
     def log(self):
         return self.log_file.read_text()

@@ -14,7 +14,6 @@ namespace {
 
 using scenarios::Scenario;
 
-// A test mostly ends within the budget that its first moment has, which is that of two seconds.
 constexpr std::int64_t kStepsPerSecond = 12'000;
 
 Result<std::vector<Scenario>> suite_of(const CLI::App& sim, const std::string& line) {

@@ -47,7 +47,8 @@ PreparedCommand::PreparedCommand(const scenarios::Scenario& scenario)
   hosts_ = {.servers = 1,
             .folder = program.shown_as.empty() ? program.folder : program.shown_as,
             .environment = servers::variables_of_runtimes(program),
-            .view = real::view_of(program.folder, program.shown_as)};
+            .view = real::view_of(program.folder, program.shown_as),
+            .runs_to_an_end = true};
   for (const std::string& one : hosts_.environment) {
     if (real::name_of_variable(one) != "HOST_FOLDERS") continue;
     std::istringstream words(one.substr(one.find('=') + 1));
@@ -155,8 +156,7 @@ void PreparedCommand::find_cautions() {
   if (run(check(*setup_.disk, work_.output), &inputs_).has_succeeded()) {
     cautions_.emplace_back(
         "the check also passes if the whole work is lost, so it cannot find a lost write; let the "
-        "work "
-        "print what is durable, and compare with that");
+        "work print what is durable, and compare with that");
   }
   if (std::ranges::count(work_.output, '\n') > 1 && log_->points().rbegin()[1].acks == 0) {
     cautions_.emplace_back(

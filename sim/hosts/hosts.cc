@@ -93,8 +93,10 @@ class SteppedHost : public Host {
       timer_.reset();
       for (const auto& [topic, part] : parts_) part->before_step();
       if (timer_) world_.tasks.cancel_timer(*std::exchange(timer_, {}));
-      if (const auto order = sim::OperatingSystem::of(world_).take_preemption_order())
+      if (auto order = sim::OperatingSystem::of(world_).take_preemption_order()) {
+        order->earns_by_calls = run_->options.runs_to_an_end;
         unsent_.push_back(ToSupervisor::encode(*order));
+      }
       has_started_ = true;
       for (Note& note : exchange(std::exchange(unsent_, {}))) {
         // What the programs have done after a cut of the power has never happened.

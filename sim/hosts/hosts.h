@@ -71,6 +71,7 @@ struct Options {
   std::function<void(NodeId server, const sim::FileCall&)> before_file_call = {};
   // Asked at each boot of a server.
   std::function<std::optional<sim::CallFailure>(NodeId server)> planned_failure = {};
+  bool runs_to_an_end = false;  // a test program, and not a server
 };
 
 // The supervisor of one run. A Host keeps it alive.

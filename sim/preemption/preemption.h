@@ -12,6 +12,8 @@ struct PreemptionOrder {
   std::uint64_t seed = 0;
   std::int64_t steps_per_second = 0;       // of simulated time; 0 ends the fault
   std::vector<std::uint32_t> spared = {};  // the ids of preemptions that an override has removed
+  // For a program that runs to an end, perhaps in no simulated time: its calls add to the budget.
+  bool earns_by_calls = false;
 };
 
 // A thread has lost its processor before the instruction at `place`.

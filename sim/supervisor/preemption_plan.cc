@@ -25,24 +25,33 @@ bool Walk::leaps(int move) const {
 }
 
 // From 0.25 to 128 ms. Another thread often needs a request from outside before it does anything.
-Nanos Walk::hold() const { return Nanos{250'000} << draw("hold", 10); }
+Nanos Walk::hold() const {
+  return Nanos{250'000} << (is_hasty_ && draw("is short", 8) != 0 ? 0 : draw("hold", 10));
+}
 
 std::optional<Walk> Walk::sequel() const {
   if (draw("ends", 2) == 0) return std::nullopt;
-  return Walk(site_, combine(key_, hash_name("sequel")));
+  return Walk(site_, combine(key_, hash_name("sequel")), is_hasty_);
 }
 
 void PreemptionPlan::follow(sim::PreemptionOrder order, Nanos now) {
   order_ = std::move(order);
   paid_until_ = now - kHeadStart;
+  visits_ = 0;
   sites_.clear();
+}
+
+Nanos PreemptionPlan::time_for(std::int64_t steps) const {
+  return steps * Nanos{1'000'000'000} / order_.steps_per_second;
 }
 
 std::optional<Walk> PreemptionPlan::visit(std::uint64_t site, Nanos now) {
   PLUMB_ASSERT(is_on());
+  // 100 steps at first. A thousand calls earn 69,000 in all, and a million 690,000.
+  if (order_.earns_by_calls) paid_until_ -= time_for(100'000) / (1'000 + visits_++);
   Site& state = sites_[site];
   const std::uint64_t key = combine(mix(order_.seed), site);
-  const Walk walk(site, combine(key, state.walks));
+  const Walk walk(site, combine(key, state.walks), order_.earns_by_calls);
   // Without this draw, the walks of a busy site would always take the first visits after a pause.
   constexpr std::uint64_t kEagerWalks = 8;
   const bool is_drawn = combine(~key, state.visits++) % (kEagerWalks + state.walks) < kEagerWalks;
@@ -57,8 +66,7 @@ bool PreemptionPlan::can_afford(const Walk& walk, Nanos now) const {
 }
 
 void PreemptionPlan::charge(const Walk& walk, int steps, bool has_arrived) {
-  const Nanos cost = std::max(steps * Nanos{1'000'000'000} / order_.steps_per_second,
-                              has_arrived ? 2 * walk.hold() : 0);
+  const Nanos cost = std::max(time_for(steps), has_arrived ? 2 * walk.hold() : 0);
   sites_.at(walk.site()).spent += cost;
   paid_until_ += cost;
 }

@@ -18,7 +18,8 @@ namespace plumbline::programs::supervisor {
 // other preemptions.
 class Walk {
  public:
-  Walk(std::uint64_t site, std::uint64_t key) : site_(site), key_(key) {}
+  Walk(std::uint64_t site, std::uint64_t key, bool is_hasty = false)
+      : site_(site), key_(key), is_hasty_(is_hasty) {}
 
   std::uint64_t site() const { return site_; }
   std::uint32_t id() const { return static_cast<std::uint32_t>(key_ >> 32); }
@@ -34,6 +35,7 @@ class Walk {
 
   std::uint64_t site_;
   std::uint64_t key_;
+  bool is_hasty_;  // mostly has the shortest hold
 };
 
 // Decides at which sites walks begin. A value without I/O.
@@ -41,6 +43,9 @@ class Walk {
 // The budget is simulated time, of which each second pays for the order's steps, or for half a
 // second of holds. A site gets a walk only while it has spent less than what is left of the budget.
 // So all busy sites spend the same, however often they occur, and a rare site always has its turn.
+//
+// A test program may do all its work in a moment. So its calls earn steps too, the later ones
+// fewer. Most of its holds are short, or the many walks would run into the test's own timeouts.
 class PreemptionPlan {
  public:
   // The budget at the start, with which a program that runs for only a moment has to do.
@@ -51,7 +56,7 @@ class PreemptionPlan {
   // REQUIRES: is_on(), also for the functions below.
   std::optional<Walk> visit(std::uint64_t site, Nanos now);
   bool can_afford(const Walk& walk, Nanos now) const;
-  // A spared preemption costs the same, so that it leaves no room for a new one.
+  // A spared preemption costs the same, so that no new one takes its place.
   void charge(const Walk& walk, int steps, bool has_arrived);
   bool is_spared(const Walk& walk) const;
   // The addresses that leaps from the walk's site have not reached before the thread's next stop.
@@ -68,8 +73,11 @@ class PreemptionPlan {
     std::set<std::uint64_t> vain_leaps;
   };
 
+  Nanos time_for(std::int64_t steps) const;
+
   sim::PreemptionOrder order_;
   Nanos paid_until_ = 0;
+  std::int64_t visits_ = 0;
   std::map<std::uint64_t, Site> sites_;
 };
 

@@ -1,5 +1,7 @@
 #include "sim/supervisor/traced/preempter.h"
 
+#include <algorithm>
+
 #include "nodes/base/hash.h"
 #include "sim/supervisor/traced/program.h"
 #include "sim/supervisor/traced/spin.h"
@@ -14,12 +16,21 @@ std::uint64_t site_of(const Thread& thread) {
   return combine(mix(thread.registers().rip), thread.registers().rsp % 2'048);
 }
 
+// A parent that only waits for its child, as a shell does, cannot race with it.
+bool has_rival(const Program& program, const Thread& thread) {
+  return std::ranges::any_of(program.threads, [&](const auto& other) {
+    const std::optional<Event> wait = program.scheduler.endless_wait_of(other.first);
+    const bool is_parent = wait && wait->kind == Event::kChild;
+    return other.first != thread.id && (!is_parent || other.second.process == thread.process);
+  });
+}
+
 }  // namespace
 
 std::optional<int> Preempter::run(Program& program, Thread& thread, int signal) {
   const bool is_at_site = std::exchange(thread.is_at_site, false);
   std::optional<Walk> walk = std::exchange(thread.sequel, {});
-  if (!plan_.is_on() || program.threads.size() == 1 || signal != 0 || !can_walk(thread))
+  if (!plan_.is_on() || signal != 0 || !can_walk(thread) || !has_rival(program, thread))
     return run_to_next_stop(program, thread, signal);
   const Nanos now = program.scheduler.now();
   if (is_at_site) walk = plan_.visit(site_of(thread), now);

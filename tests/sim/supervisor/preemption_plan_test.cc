@@ -61,6 +61,22 @@ TEST(PreemptionPlan, TheWalksOfASiteDoNotDependOnOtherSites) {
   EXPECT_TRUE(std::equal(among_others.begin(), among_others.end(), alone.begin()));
 }
 
+TEST(PreemptionPlan, TheLastPartOfATestThatTakesNoTimeStillHasWalks) {
+  PreemptionPlan plan;
+  plan.follow({.seed = 1, .steps_per_second = 12'000, .earns_by_calls = true}, 0);
+  int late_walks = 0;
+  Nanos held = 0;
+  for (std::uint64_t site = 0; site < 10'000; ++site) {
+    const std::optional<Walk> walk = plan.visit(site, 0);
+    if (!walk) continue;
+    plan.charge(*walk, walk->moves(), /*has_arrived=*/true);
+    held += walk->hold();
+    late_walks += site >= 9'000 ? 1 : 0;
+  }
+  EXPECT_GE(late_walks, 10);
+  EXPECT_LE(held, 6'000 * kMillisecond);
+}
+
 TEST(PreemptionPlan, AFewWalksGoFar) {
   int far = 0;
   for (std::uint64_t key = 0; key < 1'000; ++key) far += Walk(0, key).moves() > 2'000 ? 1 : 0;

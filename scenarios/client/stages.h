@@ -50,6 +50,8 @@ struct Stages {
 
   // -- Set by the run. These absent nodes still run, so what they answer in the end counts.
   std::set<NodeId> may_refuse = {};
+  // Set by the run of a server after its preflight. The times of the faults count from it.
+  std::optional<TrueTime> faults_began = {};
 };
 
 }  // namespace plumbline::scenarios

@@ -237,6 +237,7 @@ void ScriptRun::follow_preflight() {
   stages_.is_rehearsal = false;
   script_.count_failovers_anew();
   enter(Phase::kFaults);
+  stages_.faults_began = now();
   nemesis_->arm();
 }
 

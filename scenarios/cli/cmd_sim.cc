@@ -155,7 +155,7 @@ Result<Regressions> choose_regressions(const Program& program, const SimArgument
 
 Status choose_scenarios(const Program& program, const std::vector<std::string>& paths,
                         CampaignOptions& options) {
-  auto suite = load_suite(program, paths, "default");
+  auto suite = load_suite(program, paths, "default", options.out);
   if (!suite) return suite.error();
   options.suite = std::move(*suite);
   for (const scenarios::Scenario& scenario : options.suite) {
@@ -302,6 +302,7 @@ Status run_campaign(CampaignOptions options, const TerminalOptions& terminal,
   for (const std::string& run : end.abandoned) {
     complain(run + " was still running, and has no verdict; repeat the command to run it again");
   }
+  notes.insert(notes.end(), end.notes.begin(), end.notes.end());
   if (end.skipped > 0) {
     notes.push_back("skipped " + reports::counted(end.skipped, "seed") + " with a result in " +
                     out + " for the same build and inputs; remove that folder to run all seeds");

@@ -15,6 +15,7 @@
 #include "scenarios/cli/shared_options.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/run/checkout.h"
+#include "scenarios/run/preflight.h"
 #include "scenarios/servers/prepared_server.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/workload/generated_client.h"
@@ -141,9 +142,11 @@ Result<std::vector<Scenario>> suite_of_files(const Program& program, const Serve
     scenario->name = name_with_server(given, scenario->name);
     scenario->program = server_program(given);
     choose_file_system(given, *scenario);
-    if (const Status known = program.systems.complete(*scenario, path); !known)
-      return known.error();
-    suite.push_back(std::move(*scenario));
+    Scenario completed = *scenario;
+    const Status known = program.systems.complete(completed, path);
+    // The campaign reports a failed preflight, and saves its run.
+    if (!known && !is_preflight(completed)) return known.error();
+    suite.push_back(known ? completed : *scenario);
   }
   if (suite.empty()) return Error{Errc::kInvalid, "found no *.json file; name a scenario"};
   return suite;

@@ -8,9 +8,11 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "reports/run_page.h"
+#include "scenarios/cli/failed_preflight.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/explore/fork_pool.h"
 #include "scenarios/explore/run_outcome.h"
+#include "scenarios/run/preflight.h"
 #include "scenarios/spec/run_file.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
@@ -109,7 +111,8 @@ Result<std::vector<std::string>> named_or_all_stores(const Program& program,
 
 Result<std::vector<scenarios::Scenario>> load_suite(const Program& program,
                                                     const std::vector<std::string>& paths,
-                                                    const std::string& by_default) {
+                                                    const std::string& by_default,
+                                                    const std::string& out) {
   if (paths.empty() && program.suites.empty()) {
     return std::vector{program.systems.default_scenario()};
   }
@@ -124,7 +127,9 @@ Result<std::vector<scenarios::Scenario>> load_suite(const Program& program,
     if (!scenario) return scenario.error();
     if (scenario->program) scenario->program->follows_shell = true;
     if (const Status known = program.systems.complete(*scenario, file); !known) {
-      return known.error();
+      if (out.empty() || !is_preflight(*scenario)) return known.error();
+      return Error{known.error().code,
+                   save_failed_preflight(program, *scenario, out, known.error().detail)};
     }
     suite.push_back(std::move(*scenario));
   }

@@ -13,10 +13,11 @@ namespace plumbline::cli {
 // Scenarios of files and of folders of files (*.json, by name), each checked as far as it can be
 // before anything runs. Errors: kInvalid, kNotFound; one line for the user.
 // When no path is given, it is the suite `by_default`, or the first system's own scenario
-// (Program).
+// (Program). The run of a failed preflight is saved in the output directory `out`, if there is one.
 Result<std::vector<scenarios::Scenario>> load_suite(const Program& program,
                                                     const std::vector<std::string>& paths,
-                                                    const std::string& by_default);
+                                                    const std::string& by_default,
+                                                    const std::string& out = {});
 
 // The files that load_suite() reads, in its order. A path that begins with Program::suites is also
 // looked for among the installed suites.

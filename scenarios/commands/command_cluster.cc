@@ -6,6 +6,7 @@
 #include "reports/text.h"
 #include "scenarios/nemesis/nemesis.h"
 #include "scenarios/programs/failures/failure.h"
+#include "scenarios/run/preflight.h"
 #include "sim/simulated_code.h"
 
 namespace plumbline::commands {
@@ -17,11 +18,17 @@ using scenarios::RunVerdict;
 // A program may retry a failed call for ever.
 constexpr Duration kRetriesMax = seconds(30);
 
+Errand errand_of_preflight(const PreparedCommand& command) {
+  return command.failed_errand().value_or(command.work());
+}
+
 sim::Options options_of(const scenarios::Scenario& scenario, const PreparedCommand& command,
                         sim::Options given) {
-  if (!scenario.has_crash_points()) return given;
+  if (!scenario.has_crash_points() && !is_preflight(scenario)) return given;
   sim::Options options =
-      command.options_for(scenario.program->server->crash->fails_calls ? "work" : "check");
+      command.options_for(is_preflight(scenario) ? errand_of_preflight(command).name
+                          : scenario.program->server->crash->fails_calls ? "work"
+                                                                         : "check");
   options.trace = given.trace;
   return options;
 }
@@ -74,8 +81,9 @@ void CommandCluster::start_everything() {
   host_.emplace(simulation(), command_->hosts(),
                 scenario().has_crash_points() && crash().fails_calls);
   nemesis_->arm();
-  if (!scenario().has_crash_points())
-    return host_->begin(command_->work(), std::bind_front(&CommandCluster::end_with, this));
+  const auto end = std::bind_front(&CommandCluster::end_with, this);
+  if (is_preflight(scenario())) return host_->begin(errand_of_preflight(*command_), end);
+  if (!scenario().has_crash_points()) return host_->begin(command_->work(), end);
   if (!crash().is_drawn()) return give_up("the work has fewer cases than the number of this seed");
   crash().failing_call ? fail_call() : check_power_loss();
 }
@@ -164,6 +172,7 @@ void CommandCluster::revise_verdict(RunResult& result) const {
   if (last_->has_succeeded()) return programs::replace_verdict(result, RunVerdict::kPass, "", "");
   const bool is_judged = crashed_ && (last_->end || last_->stopped->kind == "hang");
   is_judged ? judge_check(result) : judge_test(result);
+  last_->remarks.add_to(result);
 }
 
 void CommandCluster::judge_test(RunResult& result) const {
@@ -205,6 +214,7 @@ std::map<std::string, std::string> CommandCluster::further_files() const {
   std::map<std::string, std::string> files = {{"nodes/n1.log", last_ ? last_->log : ""}};
   if (crashed_) files["printed.txt"] = printed_;
   if (!crash_json_.empty()) files[crash::kCrashFile] = crash_json_;
+  if (last_) last_->remarks.add_file(files);
   return files;
 }
 

@@ -17,11 +17,12 @@
 
 namespace plumbline::commands {
 
-// One run of a plain command, on one host and without clients. It is one of three:
+// One run of a plain command, on one host and without clients. It is one of four:
 // - Without crash points, the command runs, and its exit status is the verdict.
 // - For a loss of power, only the check runs, on a disk that comes from the recorded work.
 // - For a failing call, the work runs with that failure, and the check then runs on each distinct
 //   disk of crash::Afterwards.
+// - For a failed preflight, only the errand runs that has failed there.
 class CommandCluster final : public scenarios::SimCluster {
  public:
   CommandCluster(const scenarios::System& system, const scenarios::Scenario& scenario,

@@ -76,7 +76,9 @@ std::unique_ptr<Node> CommandHost::boot(World& world) {
       .name = errand_.name,
       .on_output = [this, &world](std::string_view bytes) { take_output(world, bytes, true); },
       .on_log = [this, &world](std::string_view bytes) { take_output(world, bytes, false); },
-      .on_end = [this] { finish(); }};
+      .on_end = [this] { finish(); },
+      .on_remark =
+          [this](const std::string& text) { outcome_.remarks.add("the " + errand_.name, text); }};
   if (errand_.printed) {
     launch.command.back().insert(0, "exec <\"$PRINTED\"; ");
     launch.environment.push_back("PRINTED=" + temporary + kPrintedFile);

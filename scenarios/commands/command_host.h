@@ -8,6 +8,7 @@
 
 #include "real/harness/child_process.h"
 #include "real/inputs/inputs.h"
+#include "scenarios/programs/failures/remarks.h"
 #include "scenarios/programs/failures/stopped.h"
 #include "sim/disk_state.h"
 #include "sim/hosts/hosts.h"
@@ -36,6 +37,7 @@ struct Outcome {
   bool is_over_time = false;                 // the host can go on after that stop
   std::string output;                        // on stdout
   std::string log;                           // the end of stdout and stderr
+  programs::Remarks remarks;
   TrueTime ended;
   std::shared_ptr<const sim::DiskState> disk;  // as a kill has left it
   // Only if pages of a failed sync are in the cache: the same disk, with those pages.

@@ -10,6 +10,7 @@
 #include "scenarios/commands/command_cluster.h"
 #include "scenarios/programs/named_variables.h"
 #include "scenarios/programs/trial_start.h"
+#include "scenarios/run/preflight.h"
 #include "scenarios/spec/scenario_file.h"
 
 namespace plumbline::commands {
@@ -60,7 +61,9 @@ class Commands {
       return Error{Errc::kInvalid, std::string(origin) + ": " + problem};
     scenarios::ProgramSpec& program = *scenario.program;
     program.machine_lacks = programs::lacks_of_machine(program);
-    const auto try_command = [this, scenario](scenarios::ProgramSpec& candidate) mutable {
+    bool has_failed_run = false;
+    const auto try_command = [this, scenario,
+                              &has_failed_run](scenarios::ProgramSpec& candidate) mutable {
       const scenarios::ServerSpec& spec = *candidate.server;
       programs::add_variables_named_in(candidate, "HOST_FOLDERS " + candidate.command.front() +
                                                       " " + spec.setup + " " + spec.check);
@@ -68,12 +71,16 @@ class Commands {
       for (;;) {
         scenario.program = candidate;
         const Entry& entry = of(scenario);
-        programs::Trial trial{entry.works,
+        has_failed_run = entry.command->failed_errand().has_value();
+        programs::Trial trial{has_failed_run && is_preflight(scenario) ? Status() : entry.works,
                               real::named_from(candidate.folder, entry.command->inputs())};
         if (!programs::add_named_variables(candidate, trial.inputs)) return trial;
       }
     };
-    if (Status works = programs::settle_program(program, origin, try_command); !works) return works;
+    if (Status works = programs::settle_program(program, origin, try_command); !works) {
+      if (has_failed_run) scenario = as_preflight(scenario);
+      return works;
+    }
     programs::note_lacks_of_machine(program);
     return {};
   }

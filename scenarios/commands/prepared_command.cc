@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <sstream>
+#include <utility>
 
 #include "nodes/base/hash.h"
 #include "real/inputs/variables.h"
@@ -26,7 +27,11 @@ bool does_not_start(const Outcome& outcome) {
          (outcome.end->code == 126 || outcome.end->code == 127);
 }
 
-Error refuse(const std::string& what, const Outcome& outcome, const std::string& advice) {
+}  // namespace
+
+Error PreparedCommand::refuse(Errand errand, const std::string& what, const Outcome& outcome,
+                              const std::string& advice) {
+  failed_ = std::move(errand);
   std::string text = what + ", with " + outcome.ending();
   if (outcome.end && !advice.empty()) text += "; " + advice;
   if (outcome.stopped && outcome.stopped->kind != "hang")
@@ -36,10 +41,8 @@ Error refuse(const std::string& what, const Outcome& outcome, const std::string&
     text += "\nif a script has Windows line ends, convert it with dos2unix";
   const std::string output = programs::last_lines_of(outcome.log);
   if (!output.empty()) text += "\nits last output:\n" + output.substr(0, output.size() - 1);
-  return {Errc::kInvalid, text};
+  return {Errc::kInvalid, text + outcome.remarks.lines()};
 }
-
-}  // namespace
 
 PreparedCommand::PreparedCommand(const scenarios::Scenario& scenario)
     : scenario_(scenario), spec_(*scenario_.program->server) {
@@ -104,7 +107,7 @@ Status PreparedCommand::run_setup() {
     hosts_.host_folders.pop_back();
     setup_ = run(setup, &inputs_);
   }
-  if (!setup_.has_succeeded()) return refuse("the setup fails", setup_, "");
+  if (!setup_.has_succeeded()) return refuse(setup, "the setup fails", setup_, "");
   auto durable = std::make_shared<sim::DiskState>(setup_.disk->copy());
   durable->journal()->write_back(*durable, /*is_everything=*/true);
   setup_.disk = std::move(durable);
@@ -134,7 +137,7 @@ Status PreparedCommand::record_work() {
   log_ = std::make_shared<crash::CallLog>(run_work, crash::kPagesOfWork);
   if (log_->calls().size() > kCallsMax)
     return Error{Errc::kInvalid, "the work changes files more than 1,000,000 times; shorten it"};
-  if (!work_.has_succeeded()) return refuse("the work fails without any fault", work_, "");
+  if (!work_.has_succeeded()) return refuse(work(), "the work fails without any fault", work_, "");
   if (!log_->calls().empty()) return {};
   return Error{
       Errc::kInvalid,
@@ -144,10 +147,11 @@ Status PreparedCommand::record_work() {
 
 Status PreparedCommand::try_check(std::size_t point, const char* advice) {
   const std::shared_ptr<const sim::DiskState> disk = point == 0 ? setup_.disk : work_.disk;
-  const Outcome outcome =
-      run(check(crash::crash_copy(*disk, {}).disk, point == 0 ? "" : work_.output), &inputs_);
+  const Errand errand = check(crash::crash_copy(*disk, {}).disk, point == 0 ? "" : work_.output);
+  const Outcome outcome = run(errand, &inputs_);
   if (outcome.has_succeeded()) return {};
-  return refuse(point == 0 ? "the check fails before the work has begun"
+  return refuse(errand,
+                point == 0 ? "the check fails before the work has begun"
                            : "the check fails after the whole work, without any fault",
                 outcome, advice);
 }
@@ -178,7 +182,7 @@ Status PreparedCommand::run_preflight() {
   trial.limit = std::min(trial.limit, kTrialOfTest);
   const Outcome outcome = run(trial, &inputs_);
   const bool starts = outcome.end ? !does_not_start(outcome) : outcome.stopped->kind == "hang";
-  return starts ? Status() : refuse("the command does not start", outcome, "");
+  return starts ? Status() : refuse(trial, "the command does not start", outcome, "");
 }
 
 std::shared_ptr<crash::CallLog> PreparedCommand::calls_of_recovery(

@@ -24,6 +24,8 @@ class PreparedCommand {
   // Runs the setup, and tries the work. With crash points it records the work, and tries the check
   // before and after it. Errors: kInvalid, with what the user has to correct.
   Status run_preflight();
+  // The errand at which that has failed, if any.
+  const std::optional<Errand>& failed_errand() const { return failed_; }
   const real::Inputs& inputs() const { return inputs_; }
   // What the preflight has found about the weakness of the check.
   const std::vector<std::string>& cautions() const { return cautions_; }
@@ -43,6 +45,8 @@ class PreparedCommand {
   scenarios::CrashSeed draw(std::uint64_t seed, bool fails_calls);
 
  private:
+  Error refuse(Errand errand, const std::string& what, const Outcome& outcome,
+               const std::string& advice);
   Status run_setup();
   Status record_work();
   void find_cautions();
@@ -56,6 +60,7 @@ class PreparedCommand {
   hosts::Options hosts_;
   real::Inputs inputs_;
   std::vector<std::string> cautions_;
+  std::optional<Errand> failed_;
   Outcome setup_;
   Outcome work_;
   std::shared_ptr<crash::CallLog> log_;

@@ -112,8 +112,13 @@ void Campaign::record(std::string line, std::uint64_t cpu_us, ForkPool& pool) {
     const std::string run = reports::text_in(json, "run");
     if (options_.has_crash_points()) identities_.insert(reports::text_in(json, "identity"));
     if (!run.empty()) {
-      pool.follow_up(trace_completing_job(*options_.systems, options_.out + "/" + run,
-                                          reports::count_in(json, "events")));
+      const std::string directory = options_.out + "/" + run;
+      pool.follow_up(
+          trace_completing_job(*options_.systems, directory, reports::count_in(json, "events")),
+          [this, directory](const JobEnd& end) {
+            if (end.how == JobEnd::How::kTimedOut)
+              progress_.notes.push_back(note_unfinished_trace(directory));
+          });
     }
   }
   line.pop_back();  // the closing brace: what only the parent knows is added

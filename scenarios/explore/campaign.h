@@ -56,6 +56,8 @@ struct CampaignProgress {
   std::uint64_t entries_dropped = 0;
   // The names of the runs that an interrupt has killed. They have no line.
   std::vector<std::string> abandoned = {};
+  // About the failures whose second run has met the time limit.
+  std::vector<std::string> notes = {};
   std::uint64_t skipped = 0;  // those of `done` that were found in results.jsonl
   // With crash points: all of them, and those whose cases have a line as far as they are this
   // shard's.

@@ -89,7 +89,7 @@ bool JobEnd::is_fault_of_machine() const { return how == How::kTimedOut || signa
 
 std::string JobEnd::first_error_line() const { return errors.substr(0, errors.find('\n')); }
 
-void ForkPool::launch(std::optional<std::uint64_t> number, const Job& job) {
+void ForkPool::launch(std::optional<std::uint64_t> number, const Job& job, OnEnd on_end) {
   int answer[2];
   int error[2];
   PLUMB_ASSERT(::pipe2(answer, O_CLOEXEC) == 0);
@@ -110,6 +110,7 @@ void ForkPool::launch(std::optional<std::uint64_t> number, const Job& job) {
   ::fcntl(answer[0], F_SETFL, O_NONBLOCK);
   ::fcntl(error[0], F_SETFL, O_NONBLOCK);
   running.number = number;
+  running.on_end = std::move(on_end);
   running.answer_fd = answer[0];
   running.error_fd = error[0];
   running_.emplace(child, std::move(running));
@@ -158,6 +159,7 @@ void ForkPool::reap(const Sink& sink) {
     }
     const std::optional<std::uint64_t> number = job.number;
     const JobEnd finished = std::move(end);
+    if (job.on_end) job.on_end(finished);
     it = running_.erase(it);
     if (number) sink(*number, finished);
   }
@@ -198,7 +200,7 @@ void ForkPool::run(const Source& source, const Sink& sink, const std::function<b
   bool dry = false;
   while (!dry || !running_.empty() || !follow_ups_.empty()) {
     for (; !follow_ups_.empty() && running_.size() < options_.jobs; follow_ups_.pop_front()) {
-      launch(std::nullopt, follow_ups_.front());
+      launch(std::nullopt, follow_ups_.front().first, follow_ups_.front().second);
     }
     while (!dry && running_.size() < options_.jobs) {
       auto next = stop() ? std::nullopt : source();

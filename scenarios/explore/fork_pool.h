@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <sys/types.h>
+#include <utility>
 
 #include "scenarios/explore/crashes/watchdog.h"
 
@@ -65,6 +66,7 @@ class ForkPool {
   // The next job under a number of the caller's choice, or nothing when there is none.
   using Source = std::function<std::optional<std::pair<std::uint64_t, Job>>()>;
   using Sink = std::function<void(std::uint64_t number, const JobEnd& end)>;
+  using OnEnd = std::function<void(const JobEnd& end)>;
 
   explicit ForkPool(Options options) : options_(std::move(options)) {}
 
@@ -74,15 +76,18 @@ class ForkPool {
            const std::function<void()>& tick);
   // Runs all of them, and returns their ends in the same order.
   std::vector<JobEnd> run_all(const std::vector<Job>& jobs);
-  // For a sink: adds a job that runs before the next of the source, even after `stop`. Its end is
-  // ignored.
-  void follow_up(Job job) { follow_ups_.push_back(std::move(job)); }
+  // For a sink: adds a job that runs before the next of the source, even after `stop`. Its end goes
+  // to `on_end`, and not to the sink.
+  void follow_up(Job job, OnEnd on_end = {}) {
+    follow_ups_.emplace_back(std::move(job), std::move(on_end));
+  }
   // The numbers of the jobs that Options::interrupted has killed.
   const std::vector<std::uint64_t>& abandoned() const { return abandoned_; }
 
  private:
   struct Running {
-    std::optional<std::uint64_t> number;  // none: its end is ignored
+    std::optional<std::uint64_t> number;  // none: its end does not reach the sink
+    OnEnd on_end;
     int answer_fd = -1;
     int error_fd = -1;
     bool timed_out = false;
@@ -91,7 +96,7 @@ class ForkPool {
     Watchdog watchdog;
   };
 
-  void launch(std::optional<std::uint64_t> number, const Job& job);
+  void launch(std::optional<std::uint64_t> number, const Job& job, OnEnd on_end = {});
   void read_output();
   void reap(const Sink& sink);
   void enforce_time_limit();
@@ -99,7 +104,7 @@ class ForkPool {
 
   Options options_;
   std::map<pid_t, Running> running_;
-  std::deque<Job> follow_ups_;
+  std::deque<std::pair<Job, OnEnd>> follow_ups_;
   std::optional<Duration> interrupted_at_;
   std::vector<std::uint64_t> abandoned_;
 };

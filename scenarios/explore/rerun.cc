@@ -14,6 +14,7 @@
 #include <cstring>
 #include <fstream>
 #include <sstream>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/json/json.h"
@@ -133,7 +134,11 @@ Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace
   Rerun rerun;
   std::vector<std::string> arguments = {"plumbline", "rerun", run_json};
   if (!trace.empty()) arguments.push_back(trace);
+  // The new process has a time limit of its own. That of this job would take its verdict with it.
+  const bool was_waiting =
+      sim::vitals != nullptr && std::exchange(sim::vitals->waits_for_children, true);
   const Output output = run_program(arguments, other_environment());
+  if (sim::vitals != nullptr) sim::vitals->waits_for_children = was_waiting;
   // The system under test may have printed lines before the answer.
   const std::string text = output.out.substr(0, output.out.find_last_not_of('\n') + 1);
   const std::string last_line = text.substr(text.rfind('\n') + 1);

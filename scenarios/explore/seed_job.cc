@@ -52,7 +52,9 @@ void check_determinism(const std::string& run_json, const Scenario& scenario, Ru
   if (again.ran && again.trace_hash == result.trace_hash && again.events == result.events) return;
   if (again.is_fault_of_machine) {
     // What the first run has found still holds.
-    if (result.verdict != RunVerdict::kPass) return;
+    if (result.verdict != RunVerdict::kPass)
+      return result.cautions.push_back("this failure may not repeat: its second run " +
+                                       again.error);
     result.verdict = RunVerdict::kInfrastructure;
     result.property = "determinism";
     result.sentence = "determinism was not checked, because the second run " + again.error;

@@ -15,6 +15,8 @@ namespace {
 
 constexpr trace::Kind kProgramFailed{"program.failed", "fails the run: {a:name}"};
 
+constexpr std::size_t kOutputBytesMax = 4 << 20;
+
 // Maelstrom demands only that each function succeeds at some time.
 void excuse_last_refusals(scenarios::RunResult& result) {
   if (result.cause != "no-success" || vacuous(result)) return;
@@ -40,10 +42,16 @@ const ProgramNode* ProgramCluster::program_at(NodeId node) const {
   return static_cast<const ProgramNode*>(simulation().node(node));
 }
 
-void ProgramCluster::note_step(NodeId node, const Step& step) {
+std::string ProgramCluster::note_step(NodeId node, const Step& step) {
   input_paths_.insert(step.inputs().begin(), step.inputs().end());
   std::uint64_t& hash = log_hashes_[node];
-  if (!step.log.empty()) hash = hash_bytes(step.log, hash);
+  if (step.log.empty()) return {};
+  hash = hash_bytes(step.log, hash);
+  std::string own = remarks_.take_from(simulation().name(node), step.log);
+  std::string& output = outputs_[node];
+  if (output.size() > 2 * kOutputBytesMax) output.erase(0, output.size() - kOutputBytesMax);
+  output += own;
+  return own;
 }
 
 bool ProgramCluster::is_starting() const {
@@ -141,6 +149,16 @@ void ProgramCluster::revise_verdict(scenarios::RunResult& result) const {
                     "the nodes ran without any request; raise --rate to test them");
   if (failure_) judge_failure(*failure_, result);
   refused_write_.revise_verdict(result);
+  remarks_.add_to(result);
+}
+
+std::map<std::string, std::string> ProgramCluster::further_files() const {
+  std::map<std::string, std::string> files;
+  for (const NodeId node : nodes())
+    files["nodes/" + simulation().name(node) + ".log"] =
+        outputs_.contains(node) ? outputs_.at(node) : "";
+  remarks_.add_file(files);
+  return files;
 }
 
 }  // namespace plumbline::programs

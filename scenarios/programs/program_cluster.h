@@ -7,6 +7,7 @@
 
 #include "scenarios/programs/arrivals.h"
 #include "scenarios/programs/failure.h"
+#include "scenarios/programs/failures/remarks.h"
 #include "scenarios/programs/refused_write.h"
 #include "scenarios/programs/router.h"
 #include "scenarios/run/sim_cluster.h"
@@ -29,8 +30,8 @@ class ProgramCluster final : public scenarios::SimCluster {
   RefusedWrite& refused_write() { return refused_write_; }
   std::uint64_t futures_begun() const { return futures_begun_; }
   void count_probe(const std::string& name) { ++probes_[name]; }
-  // Keeps what the step has read from the machine, and a hash of its log.
-  void note_step(NodeId node, const Step& step);
+  // Keeps what the step has read from the machine, and its log. Returns the node's own lines.
+  std::string note_step(NodeId node, const Step& step);
   // Whether some node is still busy with its first init or topology, for which it has 10 s.
   bool is_starting() const;
   // Why the ending cannot go on at the moment; empty if it can.
@@ -50,6 +51,7 @@ class ProgramCluster final : public scenarios::SimCluster {
   void add_to(scenarios::RunResult& result) const override;
   checker::CheckResult check_history(const checker::CheckOptions& options) const override;
   void revise_verdict(scenarios::RunResult& result) const override;
+  std::map<std::string, std::string> further_files() const override;
 
  private:
   std::unique_ptr<Node> make_node(World& world) override;
@@ -64,6 +66,8 @@ class ProgramCluster final : public scenarios::SimCluster {
   std::map<std::string, std::uint64_t> probes_;
   std::set<std::string> input_paths_;
   std::map<NodeId, std::uint64_t> log_hashes_;
+  std::map<NodeId, std::string> outputs_;
+  Remarks remarks_;
   std::string refusal_;
   std::optional<Failure> failure_;
   RefusedWrite refused_write_;

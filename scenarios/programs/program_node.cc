@@ -51,13 +51,12 @@ void ProgramNode::receive(NodeId from, BytesView line) {
 void ProgramNode::step(std::string_view message) {
   if (has_stopped_) return;
   Step step = child_.step(step_line(message, step_members(!message.empty())));
-  cluster_.note_step(world_.self, step);
+  append_log(log_, cluster_.note_step(world_.self, step));
   for (const sim::Preemption& one : step.preemptions())
     sim::OperatingSystem::of(world_).note_preemption(one);
   if (is_straced())
     cluster_.simulation().trace().details()->take_system_calls(world_.self, step.calls());
   if (!step.log.empty()) log_text(world_, step.log);
-  append_log(log_, step.log);
   cluster_.refused_write().take_step(cluster_.simulation().name(world_.self), step.log,
                                      step.stopped.has_value());
   // How far a program gets in an endless step depends on the machine, so its messages are dropped.

@@ -13,6 +13,7 @@
 #include "scenarios/programs/setup.h"
 #include "scenarios/programs/trial_start.h"
 #include "scenarios/programs/workloads.h"
+#include "scenarios/run/preflight.h"
 #include "sim/supervisor/machine_probe.h"
 
 namespace plumbline::programs {
@@ -53,9 +54,17 @@ Status prepare_program(Scenario& scenario, std::string_view origin) {
   if (scenario.swarm) scenario.swarm->default_kinds = {kPartition, kBridgePartition, kDelay};
   if (scenario.swarm && !scenario.program->lockstep && has_fixed_addresses())
     scenario.swarm->default_kinds.push_back(kPreempt);
-  const Status works =
-      settle_program(*scenario.program, origin, std::bind_front(try_node, scenario));
-  if (!works) return works;
+  bool has_run = false;
+  const auto try_out = [&scenario, &has_run](scenarios::ProgramSpec& candidate) {
+    Trial trial = try_node(scenario, candidate);
+    has_run = trial.has_run;
+    if (has_run && is_preflight(scenario)) trial.works = {};
+    return trial;
+  };
+  if (Status works = settle_program(*scenario.program, origin, try_out); !works) {
+    if (has_run) scenario = as_preflight(scenario);
+    return works;
+  }
   scenario.program->machine_lacks = lacks_of_machine(*scenario.program);
   return {};
 }

@@ -15,6 +15,7 @@ namespace plumbline::programs {
 struct Trial {
   Status works;
   real::Inputs inputs = {};  // also if it has failed
+  bool has_run = false;      // of a Maelstrom node: it has started, so a run can repeat its failure
 };
 // It may add variables to the program.
 using TryProgram = std::function<Trial(scenarios::ProgramSpec&)>;

@@ -10,6 +10,7 @@
 #include "scenarios/programs/child.h"
 #include "scenarios/programs/command.h"
 #include "scenarios/programs/failure.h"
+#include "scenarios/programs/failures/remarks.h"
 #include "scenarios/programs/fingerprint.h"
 #include "scenarios/programs/named_variables.h"
 #include "scenarios/programs/process_tree.h"
@@ -22,11 +23,11 @@ namespace {
 constexpr Duration kFirstMessageWithin = seconds(10);
 constexpr Duration kTrialWallTime = seconds(1'700'000'000);
 
-Error trial_error(const Stopped& stopped, const std::string& log) {
+Error trial_error(const Stopped& stopped, const std::string& log, const Remarks& remarks) {
   std::string text = failure_of("the node", stopped, log).sentence;
   const std::string output = last_lines_of(log);
   if (!output.empty()) text += "\nits last output:\n" + output.substr(0, output.size() - 1);
-  return {Errc::kInvalid, text};
+  return {Errc::kInvalid, text + remarks.lines()};
 }
 
 Status await_first_message(Child& child, const scenarios::Scenario& scenario,
@@ -36,17 +37,19 @@ Status await_first_message(Child& child, const scenarios::Scenario& scenario,
       {"id", 0}, {"lockstep", kLockstepVersion}, {"seed", 1}, {"start", 1}, {"boot", 1}};
   if (is_timed(*scenario.program)) members["timed"] = true;
   std::string log;
+  Remarks remarks;
   for (std::int64_t now = seconds(1).ns;; message.clear(), members.clear()) {
     members.update({{"now_ns", now}, {"wall_ns", kTrialWallTime.ns + now}});
     const Step step = child.step(step_line(message, members));
-    append_log(log, step.log);
+    append_log(log, remarks.take_from("the node", step.log));
     paths.insert(step.inputs().begin(), step.inputs().end());
-    if (step.stopped) return trial_error(*step.stopped, log);
+    if (step.stopped) return trial_error(*step.stopped, log, remarks);
     if (!step.messages.empty()) return {};
     now = std::max(now + (is_timed(*scenario.program) ? microseconds(50) : milliseconds(1)).ns,
                    step.done.wake_ns.value_or(INT64_MAX));
     if (now > (seconds(1) + kFirstMessageWithin).ns)
-      return trial_error({"protocol", "does not answer init; " + explain_silence(step.done)}, log);
+      return trial_error({"protocol", "does not answer init; " + explain_silence(step.done)}, log,
+                         remarks);
   }
 }
 
@@ -73,6 +76,7 @@ Trial start_once(const scenarios::Scenario& scenario) {
   if (trial.works) trial.works = check_machine(program);
   if (!trial.works) return trial;
   Child child(program);
+  trial.has_run = true;
   std::set<std::string> paths;
   trial.works = await_first_message(child, scenario, paths);
   if (program.lockstep) {

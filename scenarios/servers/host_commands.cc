@@ -87,8 +87,11 @@ class HostCommands::Booted final : public Node {
   HostCommands& commands_;
 };
 
-HostCommands::HostCommands(std::shared_ptr<hosts::Hosts> hosts, TakeLine take_line)
-    : hosts_(std::move(hosts)), take_line_(std::move(take_line)) {}
+HostCommands::HostCommands(std::shared_ptr<hosts::Hosts> hosts, TakeLine take_line,
+                           TakeRemark take_remark)
+    : hosts_(std::move(hosts)),
+      take_line_(std::move(take_line)),
+      take_remark_(std::move(take_remark)) {}
 
 std::unique_ptr<Node> HostCommands::boot(
     World& world, const std::function<std::unique_ptr<Node>()>& make_tenant) {
@@ -112,6 +115,7 @@ std::unique_ptr<harness::Command> HostCommands::launch(NodeId host,
       .name = options.output,
       .on_log = std::bind_front(&HostCommands::add_output, this, host, options.output),
       .on_end = std::move(on_end)};
+  if (take_remark_) launch.on_remark = std::bind_front(take_remark_, host);
   if (host.value < scenarios::SimCluster::kFirstClient)
     launch.environment.push_back("TMPDIR=" + harness::host_tmpdir(host));
   launch.command.insert(launch.command.begin(), options.program);

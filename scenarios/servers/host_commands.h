@@ -19,8 +19,11 @@ inline constexpr NodeId kScriptNode{998};
 class HostCommands final : public harness::Commands {
  public:
   using TakeLine = std::function<void(NodeId, const std::string& log, const std::string& line)>;
+  using TakeRemark = std::function<void(NodeId, const std::string& text)>;
 
-  explicit HostCommands(std::shared_ptr<hosts::Hosts> hosts, TakeLine take_line = {});
+  // Without `take_remark`, the remarks of the supervisor go to the logs.
+  explicit HostCommands(std::shared_ptr<hosts::Hosts> hosts, TakeLine take_line = {},
+                        TakeRemark take_remark = {});
 
   // For a NodeFactory: a host, and on it what `make_tenant` returns. This object outlives it.
   std::unique_ptr<Node> boot(World& world,
@@ -51,6 +54,7 @@ class HostCommands final : public harness::Commands {
 
   std::shared_ptr<hosts::Hosts> hosts_;
   TakeLine take_line_;
+  TakeRemark take_remark_;
   std::map<NodeId, Booted*> booted_;
   std::map<std::string, std::string> logs_;
 };

@@ -51,8 +51,10 @@ RecordedServer::Recording RecordedServer::record_after(const CrashRun::Points& p
   const auto log = std::make_shared<crash::CallLog>(
       fill, points.empty() ? crash::kPagesOfWork : crash::kPagesOfRecovery);
   if ((*first)->verdict == scenarios::RunVerdict::kPass) return {log, {}};
-  return {log, Error{Errc::kInvalid, "the run is no pass even without a crash: " +
-                                         (*first)->sentence + "; try sim --server --faults none"}};
+  std::string text = "the run is no pass even without a crash: " + (*first)->sentence +
+                     "; try sim --server --faults none";
+  for (const std::string& caution : (*first)->cautions) text += "\nnote: " + caution;
+  return {log, Error{Errc::kInvalid, text}};
 }
 
 Status RecordedServer::record() {

@@ -21,6 +21,8 @@ class RecordedServer {
   const scenarios::Scenario& scenario() const { return scenario_; }
   // Only the first call runs the server. Errors: kInvalid, if that run is no pass or has no point.
   Status record();
+  // Whether record() has found that this run is no pass.
+  bool has_failed() const { return work_ && !work_->passes; }
   scenarios::CrashSeed draw(std::uint64_t seed);
   // `drawn` is the scenario with the points of one seed. This object outlives the cluster.
   std::unique_ptr<scenarios::SimCluster> make_cluster(const scenarios::System& system,

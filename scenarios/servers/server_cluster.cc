@@ -62,10 +62,14 @@ Status ServerCluster::open_hosts() {
   const auto hosts = hosts::Hosts::open(simulation(), std::move(options));
   if (!hosts) return hosts.error();
   commands_ = std::make_shared<HostCommands>(
-      *hosts, [this](NodeId host, const std::string& log, const std::string& line) {
+      *hosts,
+      [this](NodeId host, const std::string& log, const std::string& line) {
         const std::string name = std::filesystem::path(log).stem();
         if (name.substr(0, name.find('.')) == scenarios::name_of(host))
           harness::judge_log_line(file().declared(), name, line, recorder());
+      },
+      [this](NodeId host, const std::string& text) {
+        remarks_.add(simulation().name(host), text);
       });
   script_clients_.commands = commands_;
   return {};

@@ -13,6 +13,7 @@
 #include "real/harness/server/script_run.h"
 #include "scenarios/crash_points/call_log.h"
 #include "scenarios/crash_points/finding.h"
+#include "scenarios/programs/failures/remarks.h"
 #include "scenarios/run/encounters.h"
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/servers/call_counts.h"
@@ -183,9 +184,11 @@ class ServerCluster final : public scenarios::SimCluster {
   void watch();
   bool is_awaited(NodeId node) const;
 
+  void judge(scenarios::RunResult& result) const;
   void judge_by_script(scenarios::RunResult& result) const;
 
   const std::shared_ptr<const PreparedServer> server_;
+  programs::Remarks remarks_;
   std::shared_ptr<HostCommands> commands_;
   real::EventLoop idle_loop_;  // ScriptClients has to name one
   harness::ScriptClients script_clients_{idle_loop_};

@@ -31,8 +31,9 @@ Status ServerCluster::run_preflight() {
   simulation().run_until(has_passed);
   nemesis_ = nullptr;
   if (has_passed()) return {};
-  return Error{Errc::kInvalid, failure() ? harness::explain_early_failure(*failure(), kLogFolder)
-                                         : "the start of the servers was cut short"};
+  const std::string text = failure() ? harness::explain_early_failure(*failure(), kLogFolder)
+                                     : "the start of the servers was cut short";
+  return Error{Errc::kInvalid, text + remarks_.lines()};
 }
 
 void ServerCluster::begin_run() {

@@ -4,6 +4,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "real/harness/server/server_system.h"
 #include "scenarios/explore/swarm.h"
 #include "scenarios/programs/trial_start.h"
+#include "scenarios/run/preflight.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/servers/recorded_server.h"
 #include "scenarios/servers/server_cluster.h"
@@ -108,24 +110,10 @@ class Preparations {
     if (scenario.swarm)
       scenario.swarm->default_kinds = {kPartition, kDelay,     kKill,
                                        kPause,     kPowerLoss, kPowerLossAll};
-    const auto try_server = [this, scenario](scenarios::ProgramSpec& candidate) mutable {
-      record_variables(candidate);
-      scenario.program = candidate;
-      const Result<Entry> entry = of(scenario, scenario.cluster.nodes.high);
-      return entry ? programs::Trial{entry->works, entry->inputs} : programs::Trial{entry.error()};
-    };
-    if (Status works = programs::settle_program(program, origin, try_server); !works) return works;
-    programs::note_lacks_of_machine(program);
-    for (std::int64_t nodes = scenario.cluster.nodes.low; nodes <= scenario.cluster.nodes.high;
-         ++nodes) {
-      const Result<Entry> entry = of(scenario, nodes);
-      if (!entry || !entry->works) return entry ? entry->works : entry.error();
-      if (Status fits = fit_script(scenario, entry->server->file); !fits) return fits;
-      program.server->knows_leader =
-          system_.has_raft_settings || entry->server->file.knows_leader();
-    }
-    const bool needs_plan = scenario.has_crash_points() && !program.server->crash->is_drawn();
-    return needs_plan ? recording_of(scenario).record() : Status();
+    std::optional<Scenario> failed;
+    const Status works = settle(scenario, origin, failed);
+    if (!works && failed) scenario = std::move(*failed);
+    return works;
   }
 
   // REQUIRES: complete() has accepted the scenario, which has crash points.
@@ -141,6 +129,43 @@ class Preparations {
   using Words = std::vector<std::string>;
   using Name = std::tuple<Words, std::string, std::string, Words, Words, std::string, std::int64_t>;
 
+  // `failed` gets the scenario of a preflight that has failed.
+  Status settle(Scenario& scenario, std::string_view origin, std::optional<Scenario>& failed) {
+    scenarios::ProgramSpec& program = *scenario.program;
+    const auto outcome_of = [&](const Entry& entry, std::int64_t nodes) {
+      if (entry.works || is_preflight(scenario)) return Status();
+      failed = preflight_of(scenario, nodes);
+      // The file of a run needs a client. Those of a store start only after the preflight.
+      if (system_.name != kScriptSystem) failed->workloads.front().clients = 1;
+      return entry.works;
+    };
+    const auto try_server = [&, tried = scenario](scenarios::ProgramSpec& candidate) mutable {
+      record_variables(candidate);
+      tried.program = candidate;
+      const Result<Entry> entry = of(tried, tried.cluster.nodes.high);
+      if (!entry) return programs::Trial{entry.error()};
+      return programs::Trial{outcome_of(*entry, tried.cluster.nodes.high), entry->inputs};
+    };
+    if (Status works = programs::settle_program(program, origin, try_server); !works) return works;
+    failed.reset();
+    programs::note_lacks_of_machine(program);
+    for (std::int64_t nodes = scenario.cluster.nodes.low; nodes <= scenario.cluster.nodes.high;
+         ++nodes) {
+      const Result<Entry> entry = of(scenario, nodes);
+      if (!entry) return entry.error();
+      if (Status works = outcome_of(*entry, nodes); !works) return works;
+      if (Status fits = fit_script(scenario, entry->server->file); !fits) return fits;
+      program.server->knows_leader =
+          system_.has_raft_settings || entry->server->file.knows_leader();
+    }
+    if (!scenario.has_crash_points() || program.server->crash->is_drawn() || is_preflight(scenario))
+      return {};
+    RecordedServer& recording = recording_of(scenario);
+    const Status recorded = recording.record();
+    if (recording.has_failed()) failed = as_preflight(scenario);
+    return recorded;
+  }
+
   Status fit_script(Scenario& scenario, const harness::ServerFile& file) const {
     if (system_.name != kScriptSystem) return {};
     std::vector<std::string>& levels = scenario.program->levels;
@@ -151,19 +176,26 @@ class Preparations {
   }
 
   // The same short run for all scenarios of a server, so that they get the same fingerprint.
-  void try_out(const Scenario& given, Entry& entry) const {
-    Scenario plain{.name = given.name, .system = given.system, .options = given.options};
-    plain.cluster.nodes = given.cluster.nodes;
+  Scenario preflight_of(const Scenario& given, std::int64_t nodes) const {
+    Scenario plain{
+        .name = scenarios::kPreflightName, .system = given.system, .options = given.options};
+    plain.cluster.nodes = nodes;
     plain.clock = {0, 0};
     plain.program = given.program;
+    plain.program->server->crash.reset();
     const scenarios::WorkloadSpec& first = given.workloads.front();
     plain.workloads = {{.kind = first.kind,
-                        .clients = system_.name == kScriptSystem ? plain.cluster.nodes : 0,
+                        .clients = system_.name == kScriptSystem ? nodes : 0,
                         .keys = first.keys.low,
                         .timeout_ms = first.timeout_ms,
                         .read_ppm = first.read_ppm,
                         .cas_ppm = first.cas_ppm}};
     plain.options.erase(scenarios::kReadersOption);
+    return plain;
+  }
+
+  void try_out(const Scenario& given, Entry& entry) const {
+    const Scenario plain = preflight_of(given, given.cluster.nodes.low);
     ServerCluster cluster(system_, plain,
                           scenarios::sim_options({.system = &system_, .scenario = plain}),
                           entry.server);

@@ -56,7 +56,7 @@ void ServerCluster::judge_by_script(RunResult& result) const {
                                                              : result.events;
 }
 
-void ServerCluster::revise_verdict(RunResult& result) const {
+void ServerCluster::judge(RunResult& result) const {
   if (failure_ || !has_script_clients()) {
     if (failure()) judge_failure(*failure(), result);
     if (!failure()) result.cautions = run_->cautions_about_nodes(result);
@@ -69,6 +69,11 @@ void ServerCluster::revise_verdict(RunResult& result) const {
                               "the run reached the limit of events; shorten it");
   }
   if (crash_run_) judge_crash_point(result);
+}
+
+void ServerCluster::revise_verdict(RunResult& result) const {
+  judge(result);
+  remarks_.add_to(result);
 }
 
 std::map<std::string, std::uint64_t> ServerCluster::inputs() const {
@@ -89,6 +94,7 @@ void ServerCluster::add_to(scenarios::RunResult& result) const {
 std::map<std::string, std::string> ServerCluster::further_files() const {
   auto files = commands_ ? commands_->logs() : std::map<std::string, std::string>();
   if (!crash_json_.empty()) files[crash::kCrashFile] = crash_json_;
+  remarks_.add_file(files);
   return files;
 }
 

@@ -117,6 +117,17 @@ void Commands::take(const process_note::Log& log) {
   log_text(link_.world, log.bytes);
 }
 
+void Commands::take(const process_note::Remark& remark) {
+  const Command* const command = find(remark.command);
+  if (command == nullptr) return;
+  const std::string line = std::string(programs::supervisor::kNotePrefix) + remark.text + "\n";
+  const auto launch = command->launch();
+  if (!launch->on_remark) return take(process_note::Log{remark.command, line});
+  command->hash_output(line);
+  log_text(link_.world, line);
+  launch->on_remark(remark.text);
+}
+
 void Commands::take(const process_note::InputRead& read) {
   if (Command* const command = find(read.command)) command->count_read(read.size);
 }

@@ -25,6 +25,7 @@ class Commands {
   // These ignore a note about a command that has been dropped meanwhile.
   void take(const process_note::Output& output);
   void take(const process_note::Log& log);
+  void take(const process_note::Remark& remark);
   void take(const process_note::InputRead& read);
   void take(const process_note::Ended& ended);
 

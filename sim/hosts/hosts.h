@@ -26,6 +26,8 @@ struct Launch {
   std::function<void(std::string_view)> on_output = {};
   std::function<void(std::string_view)> on_log = {};
   std::function<void()> on_end = {};
+  // The supervisor has refused a call, for example. Without this, the text goes to the log.
+  std::function<void(const std::string&)> on_remark = {};
 };
 
 // A command with all that it starts, which ends with this object or with its host. Any code may

@@ -74,6 +74,11 @@ struct Log {
   std::uint64_t command;
   std::string bytes;
 };
+// The supervisor has refused a call of the command, or has noticed something else about it.
+struct Remark {
+  std::uint64_t command;
+  std::string text;
+};
 struct InputRead {
   std::uint64_t command;
   std::int64_t size;
@@ -97,7 +102,7 @@ struct Done {
   bool has_read_wall_clock = false;
 };
 
-using ToSimulator = Vocabulary<Note::Topic::kProcesses, Root, Output, Log, InputRead, Ended,
+using ToSimulator = Vocabulary<Note::Topic::kProcesses, Root, Output, Log, Remark, InputRead, Ended,
                                MachineFile, SystemCalls, Done, Stopped, sim::Preemption>;
 
 }  // namespace plumbline::programs::supervisor::process_note

@@ -1,6 +1,7 @@
 #include "scenarios/explore/campaign.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -52,6 +53,31 @@ class CampaignTest : public ::testing::Test {
   const std::filesystem::path folder_ =
       std::filesystem::path(::testing::TempDir()) / "plumbline-campaign-test";
 };
+
+TEST_F(CampaignTest, TheTimeLimitOfASecondRunIsReported) {
+  System system = map_system();
+  system.make_cluster = [usual = system.make_cluster](const System& self, const Scenario& drawn,
+                                                      sim::Options options) {
+    while (options.trace.keep == sim::TraceMemory::Keep::kAll) ::pause();
+    return usual(self, drawn, std::move(options));
+  };
+  const Systems systems("plumbline", {system});
+  Scenario scenario = small_scenario();
+  scenario.recovery_timeouts = 1;  // too short for an election
+  scenario.duration_ms = 2'000;
+  scenario.quiet_ms = 1'000;
+  scenario.faults = {fault(1, FaultKind::kKillAll, milliseconds(500), seconds(1), {})};
+  CampaignOptions options{
+      .systems = &systems, .suite = {scenario}, .count = 1, .out = folder_.string()};
+  options.first_seed = 1;
+  options.pool.wall_seconds_max = 3;
+  Campaign campaign(options);
+  ASSERT_TRUE(campaign.run([] { return false; }, [](const CampaignProgress&) {}).ok());
+  ASSERT_EQ(campaign.progress().notes.size(), 1U) << results();
+  const std::string note = campaign.progress().notes.front();
+  EXPECT_TRUE(note.starts_with("the time limit ended the second run of ")) << note;
+  EXPECT_NE(results("runs/small-0x1/verdict.json").find(note), std::string::npos);
+}
 
 TEST_F(CampaignTest, ASeedThatFailsWithoutThePlantHasNotFoundIt) {
   Scenario scenario = small_scenario();

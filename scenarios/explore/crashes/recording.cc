@@ -150,4 +150,16 @@ ForkPool::Job trace_completing_job(const Systems& systems, std::string directory
   };
 }
 
+std::string note_unfinished_trace(const std::string& directory) {
+  std::string note = "the time limit ended the second run of " + directory +
+                     ", so its report lacks the logs and the early events; replay it with --out, "
+                     "which has no limit";
+  const std::string path = directory + "/verdict.json";
+  reports::Json verdict = reports::parsed(reports::file_content(path).value_or(""));
+  if (!verdict.is_object()) return note;
+  verdict["notes"].push_back(note);
+  std::ofstream(path) << reports::dumped(verdict, 1) << std::endl;
+  return note;
+}
+
 }  // namespace plumbline::scenarios

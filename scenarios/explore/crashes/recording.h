@@ -56,5 +56,7 @@ constexpr std::uint64_t kCompleteTraceEventsMax = 500'000;
 // the complete trace. The file stays as it is if the replay differs, or if the run is too long.
 ForkPool::Job trace_completing_job(const Systems& systems, std::string directory,
                                    std::uint64_t events);
+// Notes in the run's verdict.json that the time limit has ended that job. Returns the note.
+std::string note_unfinished_trace(const std::string& directory);
 
 }  // namespace plumbline::scenarios

@@ -98,9 +98,10 @@ void dispatch_call(Program& program, Thread& thread, const Call& call) {
 }
 
 void warn_once(Program& program, const std::string& text) {
-  if (program.warnings.insert(text).second)
-    program.pass_output(program.running_command, FileKind::kStderr,
-                        std::string(kNotePrefix) + text + "\n");
+  if (!program.warnings.insert(text).second) return;
+  if (program.host != nullptr)
+    return program.host->send(process_note::Remark{program.running_command, text});
+  write_all(STDERR_FILENO, std::string(kNotePrefix) + text + "\n");
 }
 
 void fail_and_log(Program& program, Thread& thread, int error, const Stopped& refusal) {

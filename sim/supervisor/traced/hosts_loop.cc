@@ -99,8 +99,10 @@ class AllHosts {
       host.send(done_note(host));
     } catch (const Stopped& stopped) {
       // How far a program gets in an endless step depends on the machine, so only its log counts.
-      std::erase_if(host.notes,
-                    [](const Note& note) { return !ToSimulator::holds<process_note::Log>(note); });
+      std::erase_if(host.notes, [](const Note& note) {
+        return !ToSimulator::holds<process_note::Log>(note) &&
+               !ToSimulator::holds<process_note::Remark>(note);
+      });
       host.send(stopped);
     }
     for (std::string& path : std::exchange(host.program.new_inputs, {})) {

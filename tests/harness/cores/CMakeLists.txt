@@ -1,0 +1,1 @@
+plumbline_script(preflight $<TARGET_FILE:plumbline> CASES Preflight Refusals)

@@ -89,7 +89,10 @@ std::string story_text(const Why& why) {
 
 std::string story_section(const Why& why) {
   if (why.story.empty()) return "";
-  std::string html = "<p>The failure needs each fault that has a line here.";
+  std::string html = why.is_preliminary
+                         ? "<p>This chain comes from the run alone, so the failure may not need "
+                           "each of its faults."
+                         : "<p>The failure needs each fault that has a line here.";
   if (std::ranges::any_of(why.story, &Why::Step::is_decisive))
     html += " ▶ marks the most likely place of the mistake.";
   html += "</p>\n<ol class=\"story\">\n";

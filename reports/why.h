@@ -61,6 +61,7 @@ struct Why {
   std::vector<std::int64_t> plant_ran_at_us;  // the first times, in the plants build
   std::vector<Step> story;                    // in the order of time
   std::vector<std::uint64_t> plant_ran_in;    // all such events
+  bool is_preliminary = false;                // no other run has been compared with this one yet
 };
 
 std::string why_json(const Why& why);

@@ -121,6 +121,7 @@ std::string why_json(const Why& why) {
                               {"with", share_json(fault.with)},
                               {"without", share_json(fault.without)}});
   }
+  if (why.is_preliminary) json["preliminary"] = true;
   if (!why.plant_ran_at_us.empty()) json["plant_ran_at_us"] = why.plant_ran_at_us;
   if (!why.plant_ran_in.empty()) json["plant_ran_in"] = why.plant_ran_in;
   return dumped(json, 1) + "\n";
@@ -148,6 +149,7 @@ std::optional<Why> parse_why(const std::string& text) {
   }
   why.plant_ran_in = events_in(member(json, "plant_ran_in"));
   for (const Json& step : member(json, "story")) why.story.push_back(step_in(step));
+  why.is_preliminary = member(json, "preliminary") == true;
   return why;
 }
 

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <optional>
 #include <set>
 #include <tuple>
 
 #include "checker/guarantees/final_reads.h"
 #include "reports/standstill.h"
+#include "reports/story/losses.h"
 #include "reports/story/suspects.h"
 #include "reports/text.h"
 
@@ -15,6 +17,7 @@ namespace plumbline::reports {
 namespace {
 
 constexpr std::size_t kFaultLinesMax = 4;
+constexpr std::size_t kLossLinesMax = 3;
 constexpr std::size_t kSymptomLinesMax = 4;
 constexpr std::size_t kClausesMax = 5;
 constexpr std::size_t kVerdictCharactersMax = 400;
@@ -50,10 +53,25 @@ bool is_new_state(const Deed& deed) {
   return deed.type == Deed::Type::kDecision && deed.kind.starts_with("state ");
 }
 
+// The moments before the faults begin, in which servers are set up, start, and pass the preflight.
+// None if the run has failed there. A crash in the first start ends the preparation too.
+std::size_t count_preparation(const Trace& trace, const std::vector<Moment>& moments) {
+  std::optional<std::size_t> first_fault;
+  for (std::size_t i = 0; i < moments.size(); ++i) {
+    for (const TraceRecord* record : moments[i].records) {
+      const std::string kind = trace.name_of(*record);
+      if (kind == "fault.started" && !first_fault) first_fault = i;
+      if (kind == "run.faults_begin") return first_fault.value_or(i);
+    }
+  }
+  return 0;
+}
+
 class Narrator {
  public:
-  Narrator(const RunFiles& run, const std::vector<Contrast>& contrasts)
+  Narrator(const RunFiles& run, const std::vector<Contrast>& contrasts, bool is_first)
       : run_(run),
+        is_first_(is_first),
         contrasts_(contrasts),
         moments_(moments_of(run)),
         symptoms_(symptoms_of(run, moments_)),
@@ -62,6 +80,7 @@ class Narrator {
   std::vector<Why::Step> narrate() && {
     if (moments_.empty()) return {};
     add_faults();
+    add_losses();
     for (std::size_t i = 0; i < moments_.size(); ++i) {
       first_scores_.push_back(score(i));
       if (first_scores_.back() >= kScoreMin) candidates_.push_back(i);
@@ -88,10 +107,18 @@ class Narrator {
                                [](const Contrast& one) { return one.fault.has_value(); });
   }
 
-  // The last faults without which the run does not fail.
+  // The last moment that has happened before the failure.
+  std::size_t find_last_cause() const {
+    std::size_t last = moments_.size() - 1;
+    while (last > 0 && !suspects_[last].precedes) --last;
+    return symptoms_.empty() ? last : symptoms_.back();
+  }
+
+  // The last faults without which the run does not fail, or may not.
   void add_faults() {
     std::set<std::uint32_t> told;
-    for (std::size_t i = moments_.size(); i-- > 0 && lines_.size() < kFaultLinesMax;) {
+    const std::size_t end = is_first_ ? find_last_cause() + 1 : moments_.size();
+    for (std::size_t i = end; i-- > 0 && lines_.size() < kFaultLinesMax;) {
       if (moments_[i].node != 0) continue;
       for (const TraceRecord* record : moments_[i].records) {
         if (run_.trace.name_of(*record) != "fault.started") continue;
@@ -101,13 +128,30 @@ class Narrator {
               return one.id == std::to_string(*id) && one.start_ns <= moments_[i].time_ns;
             });
         if (fault == run_.faults.rend() ||
-            std::ranges::count(contrasts_, id, &Contrast::fault) == 0)
+            (!is_first_ && std::ranges::count(contrasts_, id, &Contrast::fault) == 0))
           continue;
         // A fault that has had no effect begins again, so only its last start counts.
         if (!told.insert(*id).second) continue;
         lines_[i] = {moments_[i].time_ns, moments_[i].event, 0, fault_line(*fault)};
         fault_events_.insert(moments_[i].event);
       }
+    }
+  }
+
+  // The first losses after the first symptom may have taken its write. Otherwise the last count.
+  void add_losses() {
+    std::vector<std::size_t> losses;
+    for (std::size_t i = 0, last = find_last_cause(); i <= last; ++i) {
+      if (has_losses(run_.trace, moments_[i])) losses.push_back(i);
+    }
+    const std::size_t earlier = static_cast<std::size_t>(
+        std::ranges::lower_bound(losses, symptoms_.empty() ? SIZE_MAX : symptoms_.front()) -
+        losses.begin());
+    const std::size_t count = std::min(losses.size(), kLossLinesMax);
+    const std::size_t first = std::min(earlier, losses.size() - count);
+    for (std::size_t i = first; i < first + count; ++i) {
+      lines_[losses[i]] = describe_losses(run_.trace, moments_[losses[i]]);
+      loss_moments_.insert(losses[i]);
     }
   }
 
@@ -156,7 +200,8 @@ class Narrator {
     const Suspect& suspect = suspects_[index];
     const Moment& moment = moments_[index];
     if (suspect.deeds.empty() || moment.node == 0 || told_work_.contains(moment.work)) return 0;
-    if (fault_events_.contains(moment.event)) return 0;
+    if (fault_events_.contains(moment.event) || loss_moments_.contains(index)) return 0;
+    if (index < prepared_ && !suspect.serves_proof) return 0;
     // The lines of the servers show a client's traffic.
     const bool acts = !moment.called.empty() || !moment.logs.empty() || !moment.probes.empty();
     if (moment.is_client && !acts && !suspect.serves_proof) return 0;
@@ -187,7 +232,7 @@ class Narrator {
   // A line is about the whole piece of work that the moment belongs to.
   void add(std::size_t index) {
     const Moment& moment = moments_[index];
-    if (!told_work_.insert(moment.work).second) return;
+    if (loss_moments_.contains(index) || !told_work_.insert(moment.work).second) return;
     told_shapes_.insert(shape_of(index));
     Why::Step step{moment.time_ns, moment.event, moment.node,
                    name_of_node(run_.trace, moment.node)};
@@ -276,8 +321,20 @@ class Narrator {
     return std::ranges::count(symptoms_, index) != 0 && index != symptoms_.back();
   }
 
+  // The trace of an unchanged server has none of its decisions. But if the node that has answered
+  // the first operation of the proof then loses data, it has most likely answered before its sync.
+  bool mark_loss_after_answer() {
+    if (prepared_ == 0 || symptoms_.empty()) return false;
+    const auto loss = std::ranges::find_if(loss_moments_, [this](std::size_t i) {
+      return i > symptoms_.front() && moments_[i].node == moments_[symptoms_.front()].node;
+    });
+    if (loss != loss_moments_.end()) lines_.at(*loss).is_decisive = true;
+    return loss != loss_moments_.end();
+  }
+
   // The line with the most evidence against it, regardless of the other lines.
   void mark_decisive() {
+    if (mark_loss_after_answer()) return;
     if (run_.has_only_wrong_ending()) return;
     std::map<std::size_t, double> by_work;
     for (std::size_t i = 0; i < moments_.size(); ++i) {
@@ -308,7 +365,8 @@ class Narrator {
         std::ranges::find(lines_, 0U, [](const auto& line) { return line.second.node; });
     const std::int64_t end_ns =
         fault == lines_.end() ? find_last_progress(run_).at_ns : fault->second.at_ns;
-    for (auto& [index, step] : lines_) step.is_routine = step.at_ns < end_ns;
+    for (auto& [index, step] : lines_)
+      step.is_routine = step.at_ns < end_ns && !loss_moments_.contains(index);
   }
 
   // Of a liveness failure: what goes on instead of progress.
@@ -325,9 +383,7 @@ class Narrator {
   }
 
   Why::Step verdict() const {
-    std::size_t last = moments_.size() - 1;
-    while (last > 0 && !suspects_[last].precedes) --last;
-    if (!symptoms_.empty()) last = symptoms_.back();
+    std::size_t last = find_last_cause();
     if (!lines_.empty()) last = std::max(last, lines_.rbegin()->first);
     const Moment& moment = moments_[last];
     const std::string sentence = run_.sentence.substr(0, run_.sentence.find('\n'));
@@ -336,10 +392,12 @@ class Narrator {
   }
 
   const RunFiles& run_;
+  bool is_first_;  // no other run has been tried
   const std::vector<Contrast>& contrasts_;
   std::vector<Moment> moments_;
   std::vector<std::size_t> symptoms_;
   std::vector<Suspect> suspects_;
+  std::size_t prepared_ = count_preparation(run_.trace, moments_);
   std::vector<double> first_scores_;  // of each moment, before any other has a line
   std::vector<std::size_t> candidates_;
   std::map<std::size_t, Why::Step> lines_;  // by moment
@@ -347,12 +405,18 @@ class Narrator {
   std::multiset<std::string> told_shapes_;
   std::map<std::string, double> told_;    // the factor of each kind of deed that has a line
   std::set<std::uint64_t> fault_events_;  // that have a line
+  std::set<std::size_t> loss_moments_;    // likewise
 };
 
 }  // namespace
 
 std::vector<Why::Step> story_of(const RunFiles& run, const std::vector<Contrast>& contrasts) {
-  return Narrator(run, contrasts).narrate();
+  return Narrator(run, contrasts, /*is_first=*/false).narrate();
+}
+
+std::vector<Why::Step> first_story_of(const RunFiles& run) {
+  const std::vector<Contrast> none;
+  return Narrator(run, none, /*is_first=*/true).narrate();
 }
 
 }  // namespace plumbline::reports

@@ -199,6 +199,46 @@ TEST(Story, HasOneLineForWorkThatWaitsForTheDisk) {
   EXPECT_THAT(story_of(script.run, {}).front().other_events, ::testing::ElementsAre(first));
 }
 
+TEST(Story, HasTheBytesAndNamesThatALossOfPowerTook) {
+  Script script;
+  script.routine();
+  script.event(2);
+  for (const std::uint64_t bytes : {7, 4096, 12}) {
+    script.record("disk.bytes_lost", "loses {c} bytes");
+    script.run.trace.records.back().numbers[2] = bytes;
+  }
+  script.record("disk.name_lost", "");
+  script.routine();
+  script.does(1, "halts");
+  script.fails("n1 has halted");
+  EXPECT_THAT(
+      script.story(),
+      Contains(::testing::MatchesRegex("n2: loses 4096 bytes; loses .*directory.*; and 2 more")));
+}
+
+TEST(Story, LacksThePreparationOfTheRun) {
+  Script script;
+  script.record("disk.swapped", "disk is replaced by another one");
+  script.run.trace.records.back().node = 1;
+  script.does(1, "runs its setup");
+  script.fails("n1 has ended");
+  EXPECT_THAT(script.story(), Not(Contains(HasSubstr("is replaced"))));
+  EXPECT_THAT(script.story(), Contains("n1: runs its setup")) << "it has failed there";
+
+  script.event(0);
+  script.record("run.faults_begin", "the faults begin");
+  script.does(1, "halts");
+  script.fails("n1 has ended");
+  EXPECT_THAT(script.story(),
+              ::testing::ElementsAre("n1: halts", "the run fails (safety): n1 has ended"));
+}
+
+TEST(Story, BeforeAnyOtherRunHasEachFaultAndSaysSo) {
+  const Why why{.story = first_story_of(late_message(true).run), .is_preliminary = true};
+  EXPECT_THAT(story_text(why), AllOf(HasSubstr("fault 4"), HasSubstr("fault 5")));
+  EXPECT_THAT(story_section(*parse_why(why_json(why))), HasSubstr("may not need"));
+}
+
 TEST(Story, IsEmptyWithoutTheBeginningOfTheTrace) {
   Script script = late_message(true);
   script.run.trace.first = 1;

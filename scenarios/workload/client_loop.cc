@@ -1,6 +1,10 @@
 #include "scenarios/workload/client_loop.h"
 
 #include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "scenarios/workload/timetable.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -72,15 +76,25 @@ void ClientLoop::run(Yield& yield, Pace pace) {
   before_first_operation(yield);
   int in_peace = 0;
   Instant next = world.clock.now();
+  const auto draw_pause = [&](std::uint64_t n) {
+    return context_.random.between(key_for("workload.think", n),
+                                   milliseconds(slot.spec.think_ms.low),
+                                   milliseconds(slot.spec.think_ms.high));
+  };
+  std::optional<Timetable> times = Timetable::find(context_, kOperationTime);
   while (slot.next_operation < static_cast<std::uint64_t>(slot.spec.operations.high)) {
     if (context_.faults_over && ++in_peace > kOperationsInPeace) break;
+    if (times) {
+      const std::optional<std::uint64_t> listed = times->find_next(slot.next_operation);
+      if (!listed || std::cmp_greater_equal(*listed, slot.spec.operations.high)) break;
+      await_listed_time(yield, context_, *times->take(*listed));
+      // Pace::kSchedule counts the pauses of the operations that are left out.
+      while (slot.next_operation < *listed) next = next + draw_pause(slot.next_operation++);
+    }
     // Counted before it is done: a client that dies in the middle does not do it again under the
     // same number.
     const std::uint64_t n = slot.next_operation++;
-    const Duration think =
-        context_.random.between(key_for("workload.think", n), milliseconds(slot.spec.think_ms.low),
-                                milliseconds(slot.spec.think_ms.high));
-    next = (pace == Pace::kSchedule ? next : world.clock.now()) + think;
+    next = (pace == Pace::kSchedule ? next : world.clock.now()) + draw_pause(n);
     // The quiet time is for the system's recovery, so a client must not spend it on pauses.
     if (context_.faults_over && context_.scenario.strict)
       next = std::min(next, world.clock.now() + kPauseInPeaceMax);

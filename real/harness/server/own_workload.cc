@@ -1,10 +1,12 @@
 #include "real/harness/server/own_workload.h"
 
+#include <optional>
 #include <sstream>
 
 #include "nodes/base/for_terminal.h"
 #include "real/harness/server/client_process.h"
 #include "real/harness/server/client_protocol.h"
+#include "scenarios/workload/timetable.h"
 
 namespace plumbline::harness {
 namespace {
@@ -18,23 +20,32 @@ class OwnGenerator final : public Generator {
  public:
   explicit OwnGenerator(const scenarios::ClientContext& context)
       : world_(context.world),
+        slot_(context.slot),
+        places_(scenarios::Timetable::find(context, scenarios::kOperationCall)),
         calls_(*std::any_cast<ScriptClients*>(context.recorder.reference())->own_calls) {}
 
+  // In a shrunk run, it drops the calls of the operations that are left out.
   bool prepare(Yield& yield) override {
-    while (calls_.waiting.empty() && !calls_.has_ended)
-      world_.tasks.sleep_until(yield, world_.clock.now() + kLookForCallsEvery);
-    return !calls_.waiting.empty();
+    const std::uint64_t place = places_ ? places_->take(slot_.next_operation - 1).value_or(0) : 0;
+    for (;; world_.tasks.sleep_until(yield, world_.clock.now() + kLookForCallsEvery)) {
+      for (; calls_.taken < place && !calls_.waiting.empty(); ++calls_.taken)
+        calls_.waiting.pop_front();
+      if (!calls_.waiting.empty() || calls_.has_ended) return !calls_.waiting.empty();
+    }
   }
   Call draw(const Turn& /*turn*/) override {
     PLUMB_ASSERT(!calls_.waiting.empty(), "prepare() comes right before");
     Call call = std::move(calls_.waiting.front());
     calls_.waiting.pop_front();
+    ++calls_.taken;
     return call;
   }
   std::vector<Call> final_reads() const override { return calls_.final; }
 
  private:
   World& world_;
+  const scenarios::ClientSlot& slot_;
+  std::optional<scenarios::Timetable> places_;
   OwnCalls& calls_;
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <string>
 #include <vector>
@@ -17,7 +18,8 @@ inline constexpr const char* kOwnWorkload = "own";
 struct OwnCalls {
   std::deque<scenarios::Generator::Call> waiting;
   std::vector<scenarios::Generator::Call> final;
-  bool has_ended = false;  // no more will come
+  bool has_ended = false;   // no more will come
+  std::uint64_t taken = 0;  // from `waiting`
 };
 
 // Hands out the OwnCalls of ScriptClients.

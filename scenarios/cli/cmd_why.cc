@@ -2,6 +2,8 @@
 
 #include <cstdio>
 #include <filesystem>
+#include <string>
+#include <utility>
 
 #include "reports/text.h"
 #include "scenarios/cli/commands.h"
@@ -35,19 +37,67 @@ fs::path folder_for(const WhyArguments& arguments) {
 }
 
 // The files of the given run stay as they were recorded.
-Status write_why(const Program& program, const WhyArguments& arguments, scenarios::RunFile file,
-                 const reports::Why& why) {
-  const fs::path folder = folder_for(arguments);
+bool has_given_run(const fs::path& folder, const WhyArguments& arguments) {
   std::error_code error;
-  const bool is_given = fs::equivalent(folder, arguments.run, error) ||
-                        fs::equivalent(folder / "run.json", arguments.run, error);
-  if (!is_given) {
-    fs::create_directories(folder, error);
-    file.verdict = why.verdict;
-    if (const Status written = replay_into(program, file, folder); !written) return written;
-  }
-  return replace_file(folder / "why.json", reports::why_json(why));
+  return fs::equivalent(folder, arguments.run, error) ||
+         fs::equivalent(folder / "run.json", arguments.run, error);
 }
+
+// Prints the chain of causes, and writes its files, as often as it is found.
+class ChainWriter {
+ public:
+  ChainWriter(const Program& program, const WhyArguments& arguments, scenarios::RunFile file)
+      : program_(program),
+        file_(std::move(file)),
+        folder_(folder_for(arguments)),
+        is_json_(arguments.format == "json"),
+        has_run_(has_given_run(folder_, arguments)) {}
+
+  // Where a replay has to write the files of the run. Empty if they are there.
+  std::string directory_to_fill() const { return has_run_ ? "" : folder_.string(); }
+
+  // After an error, the last write() reports it.
+  void tell_first(const reports::Why& why) {
+    has_run_ = true;
+    print(why);
+    const Result<std::string> page = write(why);
+    if (is_json_) return;
+    if (page) print_text("report: %s\n", page->c_str());
+    print_text(
+        "Runs without each fault and operation now refine this chain. Ctrl-C skips them.\n\n");
+    std::fflush(stdout);
+  }
+
+  void print(const reports::Why& why) {
+    if (is_json_) return;
+    const std::string text = reports::story_text(why);
+    print_text("%s", std::exchange(printed_, text) == text ? "The chain stays the same.\n\n"
+                                                           : text.c_str());
+    std::fflush(stdout);
+  }
+
+  // Returns the path of the page.
+  Result<std::string> write(const reports::Why& why) {
+    if (!has_run_) {
+      std::error_code error;
+      fs::create_directories(folder_, error);
+      file_.verdict = why.verdict;
+      if (const Status written = replay_into(program_, file_, folder_); !written)
+        return written.error();
+    }
+    if (const Status written = replace_file(folder_ / "why.json", reports::why_json(why)); !written)
+      return written.error();
+    return write_run_page(folder_);
+  }
+
+ private:
+  const Program& program_;
+  scenarios::RunFile file_;
+  const fs::path folder_;
+  const bool is_json_;
+  bool has_run_;
+  std::string printed_;
+};
 
 Exit run_why(const Program& program, const WhyArguments& arguments) {
   const Result<scenarios::RunFile> file = load_run_with_plant(program, arguments.run);
@@ -61,13 +111,18 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
   // Each future of a program replays from the start, so its curves take minutes.
   if (file->scenario.program && options.records_max == kFutureRecordsMax) options.futures = 0;
   Exit exit = Exit::kPassed;
+  ChainWriter writer(program, arguments, *file);
+  options.directory = writer.directory_to_fill();
+  std::error_code error;
+  const bool is_new_folder =
+      !options.directory.empty() && !fs::exists(options.directory, error) && !error;
+  options.on_first_story = [&](const reports::Why& first) { writer.tell_first(first); };
   options.on_story = [&](const Result<reports::Why>& so_far) {
     if (!so_far) {
       complain("the chain of causes is missing: " + so_far.error().detail);
       exit = Exit::kInfrastructure;
-    } else if (!is_json) {
-      print_text("%s", reports::story_text(*so_far).c_str());
-      std::fflush(stdout);
+    } else {
+      writer.print(*so_far);
     }
   };
   const auto why =
@@ -77,6 +132,7 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
       });
   if (is_watched) print_progress("\r\033[K");
   if (!why) {
+    if (is_new_folder) fs::remove_all(options.directory, error);
     complain("this run does not fail with this build, so there is nothing to explain");
     return Exit::kNothingRan;
   }
@@ -86,12 +142,12 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
   } else {
     print_text("To see when the failure became likely, add --futures 8.\n");
   }
-  if (const Status written = write_why(program, arguments, *file, *why); !written) {
-    complain(written.error().detail);
+  const Result<std::string> page = writer.write(*why);
+  if (!page) {
+    complain(page.error().detail);
     return Exit::kInfrastructure;
   }
-  const std::string page = write_run_page(folder_for(arguments));
-  if (!is_json) print_text("\nreport: %s\n", page.c_str());
+  if (!is_json) print_text("\nreport: %s\n", page->c_str());
   return exit;
 }
 

@@ -5,11 +5,13 @@
 
 #include "nodes/base/hash.h"
 #include "nodes/base/json/json.h"
+#include "reports/story/story.h"
 #include "reports/trace_lines.h"
 #include "scenarios/explore/chain_of_causes.h"
 #include "scenarios/explore/futures.h"
 #include "scenarios/explore/run_outcome.h"
 #include "scenarios/explore/seed_job.h"
+#include "scenarios/explore/temporary_folder.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -77,14 +79,18 @@ class CauseSearch {
       : systems_(systems), run_(run), options_(options), tick_(tick) {}
 
   std::optional<Why> run() {
-    wanted_ = outcome_of(ForkPool({}).run_all({trial_job(systems_, run_)}).front());
+    std::optional<reports::RunFiles> files = run_.scenario.program ? record() : std::nullopt;
+    if (!files) wanted_ = outcome_of(ForkPool({}).run_all({trial_job(systems_, run_)}).front());
     if (!wanted_.failed()) return std::nullopt;
     const ShorterEventLimit limit(wanted_.event_limit);
     why_ = {
         .verdict = wanted_.verdict, .property = wanted_.property, .trace_hash = wanted_.trace_hash};
     const Duration end = wanted_.at.ns > 0 ? wanted_.at : milliseconds(run_.scenario.duration_ms);
     end_us_ = std::min((end.ns + 999) / 1'000, run_.scenario.duration_ms * 1'000);
-    const auto chain = find_chain_of_causes(systems_, run_, wanted_, options_.jobs);
+    if (files) tell_first_story(*files);
+    const auto chain =
+        files ? find_chain_of_causes(systems_, run_, wanted_, options_.jobs, std::move(*files))
+              : find_chain_of_causes(systems_, run_, wanted_, options_.jobs);
     if (chain) why_.story = chain->story;
     if (options_.on_story) options_.on_story(chain ? Result<Why>(why_) : chain.error());
     if (options_.futures == 0) return why_;
@@ -101,6 +107,27 @@ class CauseSearch {
   }
 
  private:
+  // After an error, find_chain_of_causes() tries again, and reports it.
+  std::optional<reports::RunFiles> record() {
+    const TemporaryFolder scratch;
+    if (!scratch.path()) return std::nullopt;
+    const std::string directory = options_.directory.empty() ? *scratch.path() : options_.directory;
+    const Result<RunOutcome> outcome = record_run(complete_recording(systems_, run_, directory));
+    if (!outcome) return std::nullopt;
+    auto files = reports::load_run_files(directory);
+    if (!files) return std::nullopt;
+    wanted_ = *outcome;
+    return std::move(files.value());
+  }
+
+  void tell_first_story(const reports::RunFiles& files) const {
+    if (!options_.on_first_story || wanted_.events > kCompleteTraceEventsMax) return;
+    Why first = why_;
+    first.story = reports::first_story_of(files);
+    first.is_preliminary = true;
+    options_.on_first_story(first);
+  }
+
   // A fork cannot copy the processes of a program, so its futures replay from the start.
   std::vector<JobEnd> run_futures(SimRun& holder, const std::vector<RunFile>& futures) const {
     const auto finish = [this](SimRun& run, auto) { return answer_as_variant(run, wanted_); };

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 
 #include "reports/why.h"
 #include "scenarios/spec/run_file.h"
@@ -18,6 +19,11 @@ struct CauseOptions {
   std::uint64_t records_max = UINT64_MAX;
   // Called when the story is known, before the futures begin, or with the reason why there is none.
   std::function<void(const Result<reports::Why>&)> on_story = {};
+  // The runs of a program are slow. So this gets the story of its first replay, before any other
+  // run begins. That replay has written the files of the run into `directory`, unless that is
+  // empty.
+  std::function<void(const reports::Why&)> on_first_story = {};
+  std::string directory = {};
 };
 
 // Finds the chain of causes of a failure. Then finds out when the failure became likely, by

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <utility>
 
 #include "reports/story/story.h"
 #include "scenarios/explore/futures.h"
@@ -96,20 +97,28 @@ Result<ChainOfCauses> find_chain_of_causes(const Systems& systems, const RunFile
   const TemporaryFolder scratch;
   if (!scratch.path()) return scratch.path().error();
   Recording recording = complete_recording(systems, run, *scratch.path());
-  const bool is_complete = outcome.events <= kCompleteTraceEventsMax;
-  if (!is_complete) recording.request.trace.keep = sim::TraceMemory::Keep::kLast;
+  if (outcome.events > kCompleteTraceEventsMax)
+    recording.request.trace.keep = sim::TraceMemory::Keep::kLast;
   if (const auto recorded = record_run(recording); !recorded) return recorded.error();
   auto files = reports::load_run_files(*scratch.path());
   if (!files) return Error{Errc::kIo, files.problem().text()};
+  return find_chain_of_causes(systems, run, outcome, jobs, std::move(files.value()));
+}
 
-  ChainOfCauses chain{.records_max = files.value().trace.total};
-  if (is_complete) {
-    const std::vector<Omission> omissions = omissions_of(run, outcome.at, chain.records_max);
-    chain.story = reports::story_of(
-        files.value(),
-        find_contrasts(systems, omissions, outcome, jobs, *scratch.path(), chain.records_max));
+Result<ChainOfCauses> find_chain_of_causes(const Systems& systems, const RunFile& run,
+                                           const RunOutcome& outcome, unsigned jobs,
+                                           reports::RunFiles files) {
+  const TemporaryFolder scratch;
+  if (!scratch.path()) return scratch.path().error();
+  ChainOfCauses chain{.records_max = files.trace.total};
+  if (outcome.events <= kCompleteTraceEventsMax) {
+    RunFile bounded = run;
+    drop_unused_operations(bounded, outcome);
+    const std::vector<Omission> omissions = omissions_of(bounded, outcome.at, chain.records_max);
+    chain.story = reports::story_of(files, find_contrasts(systems, omissions, outcome, jobs,
+                                                          *scratch.path(), chain.records_max));
   }
-  chain.trace = std::move(files.value().trace);
+  chain.trace = std::move(files.trace);
   return chain;
 }
 

@@ -18,5 +18,9 @@ struct ChainOfCauses {
 // does not depend on `jobs`. Errors: kIo. REQUIRES: `systems` has completed the run's scenario.
 Result<ChainOfCauses> find_chain_of_causes(const Systems& systems, const RunFile& run,
                                            const RunOutcome& outcome, unsigned jobs);
+// The same, if the run itself has been replayed into these files.
+Result<ChainOfCauses> find_chain_of_causes(const Systems& systems, const RunFile& run,
+                                           const RunOutcome& outcome, unsigned jobs,
+                                           reports::RunFiles files);
 
 }  // namespace plumbline::scenarios

@@ -73,6 +73,10 @@ std::string answer_with_outcome(SimRun& run) {
   return answer_with(run.judge(), run.cluster());
 }
 
+std::string answer_with_result(const RunResult& result, const SimCluster& cluster) {
+  return answer_with(result, cluster);
+}
+
 std::string answer_as_variant(SimRun& run, const RunOutcome& failure) {
   const std::uint64_t events_max = std::max(kCompleteTraceEventsMax, 4 * failure.events);
   run.run_to_event(events_max);

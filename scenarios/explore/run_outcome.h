@@ -39,6 +39,8 @@ struct RunOutcome {
 
 // In the process of a job: runs to the end, and returns the answer for outcome_of().
 std::string answer_with_outcome(SimRun& run);
+// The same for a run that has been judged.
+std::string answer_with_result(const RunResult& result, const SimCluster& cluster);
 // The same for a variant of a failed run. A variant that gets far longer, as in a busy loop, ends
 // early without a verdict.
 std::string answer_as_variant(SimRun& run, const RunOutcome& failure);

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "nodes/base/hash.h"
 #include "nodes/base/keyed_random.h"
+#include "scenarios/explore/course_cuts.h"
 #include "scenarios/explore/futures.h"
 #include "scenarios/explore/named_meetings.h"
 #include "scenarios/explore/simpler_runs.h"
@@ -12,6 +14,7 @@
 #include "scenarios/run/run_directory.h"
 #include "scenarios/run/run_inputs.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/workload/workload.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -26,41 +29,59 @@ std::uint64_t hash_of_run(const RunFile& run) {
   return hash;
 }
 
-std::vector<RunFile> next_steps(const RunFile& run, const RunOutcome& outcome) {
+std::vector<RunFile> next_steps(const RunFile& run, const RunOutcome& outcome,
+                                const Course& course) {
   std::vector<RunFile> steps = with_named_meetings(run, outcome);
-  for (RunFile& simpler : simpler_runs(run, outcome.at)) steps.push_back(std::move(simpler));
+  const Duration failed_at = outcome.at - course.faults_began.value_or(Duration());
+  for (RunFile& simpler : simpler_runs(run, failed_at)) steps.push_back(std::move(simpler));
   return steps;
+}
+
+std::vector<std::vector<std::string>> values_of(
+    std::map<std::uint64_t, std::vector<std::string>> by_client) {
+  std::vector<std::vector<std::string>> values;
+  for (auto& [client, keys] : by_client) values.push_back(std::move(keys));
+  return values;
 }
 
 }  // namespace
 
-std::vector<RunOutcome> Shrinker::try_all(const std::vector<RunFile>& candidates) {
+std::vector<Shrinker::Trial> Shrinker::try_all(const std::vector<RunFile>& candidates) {
   std::vector<std::uint64_t> hashes;
   std::vector<std::uint64_t> tried;
   std::vector<ForkPool::Job> jobs;
   for (const RunFile& candidate : candidates) {
     hashes.push_back(hash_of_run(candidate));
-    if (!known_.try_emplace(hashes.back()).second) continue;
+    const auto [known, is_new] = known_.try_emplace(hashes.back());
+    const bool was_stopped =
+        known->second.course.was_healthy && known->second.outcome.verdict.empty();
+    if (!is_new && (must_fail_early() || !was_stopped)) continue;
+    known->second = {};
     tried.push_back(hashes.back());
-    jobs.push_back(trial_job(systems_, candidate));
+    jobs.push_back(candidate.scenario.program ? course_job(systems_, candidate, {must_fail_early()})
+                                              : trial_job(systems_, candidate));
   }
   const std::vector<JobEnd> ends = ForkPool({.jobs = options_.jobs}).run_all(jobs);
-  for (std::size_t i = 0; i < ends.size(); ++i) known_[tried[i]] = outcome_of(ends[i]);
+  for (std::size_t i = 0; i < ends.size(); ++i)
+    known_[tried[i]] = {outcome_of(ends[i]), course_of(ends[i])};
   trials_ += ends.size();
-  std::vector<RunOutcome> outcomes;
-  for (const std::uint64_t hash : hashes) outcomes.push_back(known_.at(hash));
-  return outcomes;
+  std::vector<Trial> trials;
+  for (const std::uint64_t hash : hashes) trials.push_back(known_.at(hash));
+  return trials;
 }
 
 std::optional<std::size_t> Shrinker::adopt_first(const std::vector<RunFile>& candidates) {
-  const std::vector<RunOutcome> outcomes = try_all(candidates);
+  const std::vector<Trial> trials = try_all(candidates);
   // The signal may have killed these trials, which would look like a crash.
   if (options_.interrupted()) return std::nullopt;
-  for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    if (!outcomes[i].fails_like(outcome_) || outcomes[i].kind != outcome_.kind) continue;
+  for (std::size_t i = 0; i < trials.size(); ++i) {
+    const auto& [outcome, course] = trials[i];
+    if (!outcome.fails_like(outcome_) || outcome.kind != outcome_.kind) continue;
+    if (must_fail_early() && course.was_healthy) continue;  // whether or not it was stopped
     run_ = candidates[i];
-    outcome_ = outcomes[i];
-    drop_unused_operations();
+    outcome_ = outcome;
+    course_ = course;
+    drop_unused_operations(run_, outcome_);
     return i;
   }
   return std::nullopt;
@@ -69,6 +90,16 @@ std::optional<std::size_t> Shrinker::adopt_first(const std::vector<RunFile>& can
 bool Shrinker::out_of_budget() const {
   return options_.interrupted() || trials_ >= options_.trials_max ||
          monotonic_seconds() - started_s_ >= options_.seconds_max;
+}
+
+RunFile Shrinker::without(const std::vector<Piece>& pieces) const {
+  RunFile run = run_;
+  for (const Piece& piece : pieces) {
+    for (const std::string& key : piece) run.overrides.push_back({key, 0});
+  }
+  if (knows_operations() && pieces.front().front().starts_with("op."))
+    list_operations(run, course_);
+  return run;
 }
 
 bool Shrinker::reduce(std::vector<Piece> pieces, const Tick& tick, std::uint64_t seed_step) {
@@ -82,11 +113,10 @@ bool Shrinker::reduce(std::vector<Piece> pieces, const Tick& tick, std::uint64_t
       std::vector<RunFile> candidates;
       for (std::size_t at = from; at < pieces.size() && candidates.size() < options_.jobs;
            at += chunk) {
-        RunFile& candidate = candidates.emplace_back(run_);
-        candidate.seed += seed_step;
-        for (std::size_t i = at; i < std::min(at + chunk, pieces.size()); ++i) {
-          for (const std::string& key : pieces[i]) candidate.overrides.push_back({key, 0});
-        }
+        const auto first = pieces.begin() + static_cast<std::ptrdiff_t>(at);
+        const auto count = static_cast<std::ptrdiff_t>(std::min(chunk, pieces.size() - at));
+        candidates.push_back(without({first, first + count}));
+        candidates.back().seed += seed_step;
       }
       const std::optional<std::size_t> gone = adopt_first(candidates);
       from += chunk * gone.value_or(candidates.size());
@@ -105,7 +135,7 @@ bool Shrinker::reduce(std::vector<Piece> pieces, const Tick& tick, std::uint64_t
 
 bool Shrinker::simplify(const Tick& tick) {
   bool any = false;
-  std::vector<RunFile> all = next_steps(run_, outcome_);
+  std::vector<RunFile> all = next_steps(run_, outcome_, course_);
   for (std::size_t from = 0; from < all.size() && !out_of_budget();) {
     const std::size_t to = std::min<std::size_t>(from + options_.jobs, all.size());
     const std::optional<std::size_t> taken =
@@ -114,29 +144,79 @@ bool Shrinker::simplify(const Tick& tick) {
     from += taken.value_or(to - from);
     if (!taken) continue;
     // The steps before this one have just failed. The next round tries them again.
-    all = next_steps(run_, outcome_);
+    all = next_steps(run_, outcome_, course_);
     any = true;
     tick(trials_, size());
   }
   return any;
 }
 
-// The clients of a server work until its faults end, so their limit is far too high. No client has
-// reached the new one, and the run stays the same.
-void Shrinker::drop_unused_operations() {
-  if (!run_.scenario.has_server() || outcome_.operations_max == 0) return;
-  for (WorkloadSpec& workload : run_.scenario.workloads)
-    workload.operations = std::min(workload.operations.high, outcome_.operations_max + 1);
+void drop_unused_operations(RunFile& run, const RunOutcome& outcome) {
+  if (!run.scenario.has_server() || outcome.operations_max == 0) return;
+  for (WorkloadSpec& workload : run.scenario.workloads)
+    workload.operations = std::min(workload.operations.high, outcome.operations_max + 1);
 }
 
-// Such runs are slow, so the steps that shorten them come first. Any change moves all later events
-// of a server, and the failure may then need another seed.
+// Bisects. If the failure has shown before the final phase, the earliest end is likely to keep it.
+bool Shrinker::cut_end(const Tick& tick) {
+  const std::vector<RunFile> ends = earlier_ends(run_, course_);
+  std::size_t kept = ends.size();
+  for (std::size_t low = 0; low < kept && !out_of_budget();) {
+    const std::size_t middle = low == 0 && course_.has_failed_early ? 0 : (low + kept - 1) / 2;
+    if (adopt_one_by_one({ends[middle]}, tick)) {
+      kept = middle;
+    } else {
+      low = middle + 1;
+    }
+  }
+  return kept < ends.size();
+}
+
+// Keeps only the operations of the witness. This one run often removes most clients, and makes all
+// further runs cheap.
+bool Shrinker::keep_only_witness(const Tick& tick) {
+  const std::vector<Piece> others = operation_pieces(/*with_witness=*/false);
+  if (others.empty() || !knows_operations()) return false;
+  const RunFile fewer = without(others);
+  std::vector<RunFile> candidates = with_fixed_faults(fewer, course_);
+  if (candidates.empty()) candidates = {fewer};
+  return adopt_one_by_one(candidates, tick);
+}
+
+bool Shrinker::adopt_one_by_one(const std::vector<RunFile>& candidates, const Tick& tick) {
+  const bool any = std::ranges::any_of(candidates, [this](const RunFile& candidate) {
+    return !out_of_budget() && adopt_first({candidate});
+  });
+  if (any) tick(trials_, size());
+  return any;
+}
+
 bool Shrinker::reduce_server_run(const Tick& tick) {
   constexpr std::uint64_t kOtherSeeds = 2;
-  bool any = simplify(tick);
+  bool any = keep_only_witness(tick) || adopt_one_by_one(with_fixed_faults(run_, course_), tick);
+  if (any) cut_end(tick);
+  any = reduce(fault_pieces(), tick) || any;
+  any = reduce(picked_pieces(/*of_preemptions=*/true), tick) || any;
+  any = reduce(client_pieces(), tick) || any;
+  any = reduce(operation_pieces(/*with_witness=*/false), tick) || any;
+  any = reduce(operation_pieces(), tick) || any;
+  any = simplify(tick) || any;
+  // A change moves later events of a server, and the failure may then need another seed.
   for (std::uint64_t step = 1; step <= kOtherSeeds; ++step)
     any = reduce(fault_pieces(), tick, step) || any;
-  return any;
+  return any || reduce(picked_pieces(/*of_preemptions=*/false), tick);
+}
+
+bool Shrinker::reduce_once(const Tick& tick) {
+  bool any = cut_end(tick);
+  if (run_.scenario.has_server()) return reduce_server_run(tick) || any;
+  any = reduce(fault_pieces(), tick) || any;
+  // Early, because the place of a race matters more to the reader than a short history.
+  any = reduce(picked_pieces(/*of_preemptions=*/true), tick) || any;
+  any = reduce(client_pieces(), tick) || any;
+  any = reduce(operation_pieces(), tick) || any;
+  // Last, because a shorter run may have lost the failure that needs the fewest operations.
+  return any || simplify(tick) || reduce(picked_pieces(/*of_preemptions=*/false), tick);
 }
 
 std::vector<Shrinker::Piece> Shrinker::fault_pieces() const {
@@ -150,24 +230,35 @@ std::vector<std::vector<std::string>> operation_keys(const RunFile& run) {
   for (const Override& item : run.overrides) {
     if (item.value == 0) taken.insert(item.key);
   }
-  std::vector<std::vector<std::string>> pieces;
-  std::uint64_t client = 0;
-  for (const WorkloadSpec& workload : run.scenario.workloads) {
-    for (std::int64_t i = 0; i < workload.clients.low; ++i) {
-      ++client;
-      std::vector<std::string> piece;
-      for (std::uint64_t n = 0; n < static_cast<std::uint64_t>(workload.operations.high); ++n) {
-        std::string key = Key("op.enabled").with(client).with(n).text();
-        if (!taken.contains(key)) piece.push_back(std::move(key));
-      }
-      if (!piece.empty()) pieces.push_back(std::move(piece));
+  std::map<std::uint64_t, std::vector<std::string>> by_client;
+  const auto add = [&](std::uint64_t client, std::uint64_t number) {
+    std::string key = operation_key(client, number);
+    if (!taken.contains(key)) by_client[client].push_back(std::move(key));
+  };
+  if (const auto listed = listed_operations(run)) {
+    for (const ListedOperation& op : *listed) add(op.client, op.number);
+  } else {
+    for (const ClientSlot& slot : client_slots(run.scenario)) {
+      for (std::uint64_t n = 0; std::cmp_less(n, slot.spec.operations.high); ++n) add(slot.id, n);
     }
   }
-  return pieces;
+  return values_of(std::move(by_client));
 }
 
-std::vector<Shrinker::Piece> Shrinker::operation_pieces() const {
+std::vector<Shrinker::Piece> Shrinker::client_pieces() const {
+  if (!knows_operations()) return operation_keys(run_);
+  std::map<std::uint64_t, Piece> by_client;
+  for (const Course::Operation& op : course_.operations)
+    by_client[op.client].push_back(operation_key(op.client, op.number));
+  return values_of(std::move(by_client));
+}
+
+std::vector<Shrinker::Piece> Shrinker::operation_pieces(bool with_witness) const {
   std::vector<Piece> pieces;
+  for (const Course::Operation& op : course_.operations) {
+    if (with_witness || !op.is_witness) pieces.push_back({operation_key(op.client, op.number)});
+  }
+  if (knows_operations()) return pieces;
   for (const Piece& client : operation_keys(run_)) {
     for (const std::string& key : client) pieces.push_back({key});
   }
@@ -189,8 +280,31 @@ std::vector<Shrinker::Piece> Shrinker::picked_pieces(bool of_preemptions) const 
 
 ShrinkSize Shrinker::size() const {
   return {.faults = fault_pieces().size(),
-          .clients = operation_keys(run_).size(),
+          .clients = client_pieces().size(),
           .operations = operation_pieces().size()};
+}
+
+// A violation often shows long before the end of the run. The first replay then stops there, and
+// the next run is the one that ends there.
+ShrinkSize Shrinker::replay_and_cut(const Tick& tick) {
+  const RunFile given = run_;
+  const auto take = [&](Trial trial) {
+    run_ = given;
+    outcome_ = std::move(trial.outcome);
+    course_ = std::move(trial.course);
+    if (!outcome_.trace_hash.empty()) drop_unused_operations(run_, outcome_);
+    return size();
+  };
+  if (run_.scenario.program && !out_of_budget()) {
+    const JobEnd end =
+        ForkPool({}).run_all({course_job(systems_, run_, {.identity = run_.identity})}).front();
+    ++trials_;
+    const ShrinkSize before = take({outcome_of(end), course_of(end)});
+    if (!outcome_.failed() || !outcome_.trace_hash.empty() || cut_end(tick)) return before;
+    if (options_.interrupted()) return before;
+    course_ = {};
+  }
+  return take(try_all({given}).front());
 }
 
 ShrinkEnd Shrinker::shrink(const Tick& tick) {
@@ -200,29 +314,22 @@ ShrinkEnd Shrinker::shrink(const Tick& tick) {
   const WholeRun whole =
       run_.whole.value_or(WholeRun{run_.scenario, run_.seed, run_.overrides, run_.futures});
   run_.whole.reset();
-  outcome_ = try_all({run_}).front();
-  drop_unused_operations();
-  end.before = size();
+  end.before = replay_and_cut(tick);
   end.failed_at_all = outcome_.failed();
   const ShorterEventLimit limit(outcome_.event_limit);
-  for (bool any = end.failed_at_all; any && !out_of_budget();) {
-    any = reduce(fault_pieces(), tick);
-    // Early, because the place of a race matters more to the reader than a short history.
-    any = reduce(picked_pieces(/*of_preemptions=*/true), tick) || any;
-    if (run_.scenario.has_server()) any = reduce_server_run(tick) || any;
-    any = reduce(operation_keys(run_), tick) || any;
-    any = reduce(operation_pieces(), tick) || any;
-    // Last, because a shorter run may have lost the failure that needs the fewest operations.
-    any = any || simplify(tick) || reduce(picked_pieces(/*of_preemptions=*/false), tick);
-  }
+  for (bool any = end.failed_at_all; any && !out_of_budget();)
+    any = reduce_once(tick) || (must_fail_early() && std::exchange(stops_candidates_, false));
   end.smallest = run_;
-  end.smallest.trace_hash = outcome_.trace_hash;
-  end.smallest.logs = log_hashes(outcome_.logs);
+  // After an early interrupt, no run has come to its end. The given one then keeps its record.
+  if (!outcome_.trace_hash.empty()) {
+    end.smallest.trace_hash = outcome_.trace_hash;
+    end.smallest.logs = log_hashes(outcome_.logs);
+    end.smallest.build = build_id_for(run_.scenario);
+  }
   end.smallest.verdict = outcome_.verdict;
   end.smallest.property = outcome_.property;
   end.smallest.identity = identity_of(run_.scenario, outcome_.kind);
   end.smallest.whole = whole;
-  end.smallest.build = build_id_for(run_.scenario);
   end.after = size();
   end.trials = trials_;
   end.seconds = monotonic_seconds() - started_s_;

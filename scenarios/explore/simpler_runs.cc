@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <set>
+#include <utility>
 
+#include "scenarios/explore/course_cuts.h"
 #include "scenarios/explore/futures.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
@@ -35,20 +38,6 @@ class Variants {
   const RunFile& run_;
   std::vector<RunFile> found_;
 };
-
-// The quiet time keeps its length: in a shorter one, any run might fail to recover.
-void end_faults_at(RunFile& run, Duration wanted) {
-  Scenario& scenario = run.scenario;
-  const Duration end = milliseconds((wanted.ns / milliseconds(kEndStepMs).ns + 1) * kEndStepMs);
-  if (end >= faults_end(scenario)) return;
-  scenario.duration_ms -= (faults_end(scenario) - end).ns / milliseconds(1).ns;
-  const Duration whole = milliseconds(scenario.duration_ms);
-  erase_faults(run, [&](const Fault& fault) { return fault.at >= end; });
-  for (Fault& fault : scenario.faults) {
-    fault.duration = std::min(fault.duration, (fault.stays ? whole : end) - fault.at);
-  }
-  std::erase_if(run.futures, [&](const Future& future) { return future.at > whole; });
-}
 
 void add_shorter(Variants& variants, const RunFile& run, Duration failed_at) {
   Duration last_fault;
@@ -108,19 +97,50 @@ void add_plainer_messages(Variants& variants, const RunFile& run) {
   }
 }
 
-// Each fault begins at most `gap` after the end of those before it.
+// Each fault, and each listed operation, begins at most `gap` after the end of those before it.
 void close_gaps(RunFile& run, Duration gap) {
   const std::vector<Fault> enabled = enabled_faults(run);
   erase_faults(run, [&](const Fault& fault) { return std::ranges::count(enabled, fault) == 0; });
   std::ranges::stable_sort(run.scenario.faults, {}, &Fault::at);
+  // By their times. Each is moved to the given time, and returns its end.
+  std::multimap<Duration, std::function<Duration(Duration)>> movers;
+  for (Fault& fault : run.scenario.faults) {
+    movers.emplace(fault.at, [&fault](Duration at) {
+      fault.at = microseconds(at.ns / 1'000);
+      return fault.stays ? at : at + fault.duration;
+    });
+  }
+  for (const ListedOperation& op :
+       listed_operations(run).value_or(std::vector<ListedOperation>())) {
+    std::uint64_t& ns = run.overrides[op.override_index].value;
+    if (std::cmp_greater(ns, milliseconds(run.scenario.duration_ms).ns)) continue;
+    movers.emplace(nanoseconds(static_cast<std::int64_t>(ns)), [&ns](Duration at) {
+      ns = static_cast<std::uint64_t>(at.ns);
+      return at;
+    });
+  }
   Duration end;
   Duration saved;
-  for (Fault& fault : run.scenario.faults) {
-    saved = std::max(saved, fault.at - end - gap);
-    fault.at = fault.at - saved;
-    end = std::max(end, fault.stays ? fault.at : fault.at + fault.duration);
+  for (const auto& [at, move] : movers) {
+    saved = std::max(saved, at - end - gap);
+    end = std::max(end, move(at - saved));
   }
   end_faults_at(run, end);
+}
+
+// Only the last clients can go, because the number of a client decides what it does.
+void drop_idle_clients(RunFile& run) {
+  const auto listed = listed_operations(run);
+  if (!listed || run.scenario.workloads.empty()) return;
+  std::int64_t idle = clients_of(run.scenario);
+  for (const ListedOperation& op : *listed)
+    idle = std::min(idle, clients_of(run.scenario) - static_cast<std::int64_t>(op.client));
+  Range& clients = run.scenario.workloads.back().clients;
+  idle = std::max<std::int64_t>(0, std::min(idle, clients.low - 1));
+  clients = clients.low - idle;
+  const auto readers = run.scenario.options.find(kReadersOption);
+  if (readers != run.scenario.options.end())
+    readers->second = std::max<std::int64_t>(0, readers->second.low - idle);
 }
 
 void halve_clients(Scenario& scenario, std::size_t workload) {
@@ -132,6 +152,7 @@ void halve_clients(Scenario& scenario, std::size_t workload) {
 
 // Each second and each client of a server costs much, even without operations.
 void add_cheaper(Variants& variants, const RunFile& run) {
+  variants.add(drop_idle_clients);
   for (const Duration gap : {milliseconds(200), seconds(2)})
     variants.add([&](RunFile& next) { close_gaps(next, gap); });
   variants.add([](RunFile& next) {
@@ -164,6 +185,20 @@ void add_simpler_fault(Variants& variants, const Fault& fault, std::size_t index
 }
 
 }  // namespace
+
+// The quiet time keeps its length: in a shorter one, any run might fail to recover.
+void end_faults_at(RunFile& run, Duration wanted) {
+  Scenario& scenario = run.scenario;
+  const Duration end = milliseconds((wanted.ns / milliseconds(kEndStepMs).ns + 1) * kEndStepMs);
+  if (end >= faults_end(scenario)) return;
+  scenario.duration_ms -= (faults_end(scenario) - end).ns / milliseconds(1).ns;
+  const Duration whole = milliseconds(scenario.duration_ms);
+  erase_faults(run, [&](const Fault& fault) { return fault.at >= end; });
+  for (Fault& fault : scenario.faults) {
+    fault.duration = std::min(fault.duration, (fault.stays ? whole : end) - fault.at);
+  }
+  std::erase_if(run.futures, [&](const Future& future) { return future.at > whole; });
+}
 
 std::vector<RunFile> simpler_runs(const RunFile& run, Duration failed_at) {
   Variants variants(run);

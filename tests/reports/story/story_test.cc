@@ -207,7 +207,7 @@ TEST(Story, HasTheBytesAndNamesThatALossOfPowerTook) {
     script.record("disk.bytes_lost", "loses {c} bytes");
     script.run.trace.records.back().numbers[2] = bytes;
   }
-  script.record("disk.name_lost", "");
+  script.record("disk.name_lost", "loses a change of a directory");
   script.routine();
   script.does(1, "halts");
   script.fails("n1 has halted");
@@ -225,7 +225,7 @@ TEST(Story, LacksThePreparationOfTheRun) {
   EXPECT_THAT(script.story(), Not(Contains(HasSubstr("is replaced"))));
   EXPECT_THAT(script.story(), Contains("n1: runs its setup")) << "it has failed there";
 
-  script.event(0);
+  for (int i = 0; i < 50; ++i) script.event(0);
   script.record("run.faults_begin", "the faults begin");
   script.does(1, "halts");
   script.fails("n1 has ended");

@@ -5,9 +5,11 @@
 
 #include <algorithm>
 
+#include "nodes/base/hex.h"
 #include "reports/text.h"
 #include "reports/trace_reader.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/inspection.h"
 #include "scenarios/cli/line_filter.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/replay_comparison.h"
@@ -44,6 +46,7 @@ struct ReplayArguments {
   bool no_fork = false;
   bool prints_events = false;
   LineFilter filter;
+  Inspection inspection;
 };
 
 // What is printed of a run that has ended.
@@ -53,6 +56,7 @@ struct Replayed {
   Result<std::vector<std::string>> events = std::vector<std::string>();
   std::optional<reports::Death> death = {};
   std::optional<reports::Trace> trace = {};  // of a failure, unless the run has died
+  Inspected inspected = {};
 };
 
 Result<scenarios::RunFile> choose_run(const Program& program, const ReplayArguments& arguments) {
@@ -123,23 +127,29 @@ void print_replay_json(const ReplayArguments& arguments, const scenarios::RunFil
   if (file.is_edited) json["edited"] = true;
   if (arguments.filter.is_given() || replayed.result.verdict != scenarios::RunVerdict::kPass)
     json["last_events"] = *replayed.events;
+  json.update(replayed.inspected.json);
   print_json(json);
 }
 
-void print_stop(scenarios::SimRun& run, const std::vector<std::string>& events,
-                const std::string& format) {
+// The state of a run that --until has stopped.
+Inspected describe_stop(scenarios::SimRun& run, const std::vector<std::string>& events) {
   const sim::Simulation& simulation = run.simulation();
-  if (format == "json") {
-    const std::string nodes = run.describe_nodes();
-    return print_json({{"event", simulation.events()},
-                       {"at_us", simulation.now().ns / 1'000},
-                       {"last_events", events},
-                       {"nodes", reports::lines_of(nodes)}});
-  }
+  const std::string nodes = run.describe_nodes();
+  return {fmt::format("stopped at event {}, {:.6f} s\n{}", simulation.events(),
+                      static_cast<double>(simulation.now().ns) / 1e9, nodes),
+          {{"event", simulation.events()},
+           {"at_us", simulation.now().ns / 1'000},
+           {"trace_hash", hex16(simulation.trace().hash())},
+           {"last_events", events},
+           {"nodes", reports::lines_of(nodes)}}};
+}
+
+void print_stop(const std::vector<std::string>& events, Inspected stop, const Inspected& inspected,
+                const std::string& format) {
+  stop.json.update(inspected.json);
+  if (format == "json") return print_json(stop.json);
   print_events(events);
-  print_text("stopped at event %llu, %.6f s\n%s",
-             static_cast<unsigned long long>(simulation.events()),
-             static_cast<double>(simulation.now().ns) / 1e9, run.describe_nodes().c_str());
+  print_text("%s%s", stop.text.c_str(), inspected.text.c_str());
 }
 
 // All that follows the events.
@@ -167,7 +177,7 @@ std::string text_of_verdict(const scenarios::RunFile& file, const Replayed& repl
   }
   text += comparison.sentence + "\n";
   for (const std::string& change : comparison.changes) text += "  " + reports::plain(change) + "\n";
-  return text;
+  return text + replayed.inspected.text;
 }
 
 // The witness if there is one, and otherwise the last events.
@@ -215,7 +225,7 @@ Exit report_replay(const ReplayArguments& arguments, const scenarios::RunFile& f
   const ReplayComparison comparison = compare_replay(arguments.run, file, replayed.result);
   const auto print = arguments.format == "json" ? print_replay_json : print_replay;
   print(arguments, file, replayed, comparison);
-  return exit_of_replay(comparison, replayed.result);
+  return worst(exit_of_replay(comparison, replayed.result), replayed.inspected.exit);
 }
 
 Status write_crashed_disk(const scenarios::SimCluster& cluster, const std::string& folder) {
@@ -249,10 +259,13 @@ Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
     const Status kept =
         arguments.out.empty() ? Status() : write_node_files(arguments.out, run.cluster());
     if (!kept) return refuse_replay(kept.error());
+    const Inspected stop = describe_stop(run, *events);
+    const Result<Inspected> inspected = arguments.inspection.inspect(run);
+    if (!inspected) return refuse_replay(inspected.error());
     diverted.reset();
-    print_stop(run, *events, arguments.format);
+    print_stop(*events, stop, *inspected, arguments.format);
     diverted.emplace();
-    return Exit::kPassed;
+    return inspected->exit;
   }
   run.run();
   guarded->end_capture();
@@ -264,7 +277,9 @@ Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
                reports::plain(arguments.disk).c_str());
     return Exit::kPassed;
   }
-  Replayed replayed{run.judge()};
+  const Result<Inspected> inspected = arguments.inspection.inspect(run);
+  if (!inspected) return refuse_replay(inspected.error());
+  Replayed replayed{.result = run.judge(), .inspected = *inspected};
   const scenarios::RunFile& file = recording.file;
   const sim::TraceRecorder& trace = run.simulation().trace();
   if (!arguments.out.empty()) {
@@ -319,6 +334,9 @@ Exit run_replay(const Program& program, ReplayArguments& arguments) {
   if (const Status plant = switch_plant_on(file->plant); !plant)
     return refuse_replay(plant.error());
   scenarios::Recording recording = complete_recording(program.systems, *file, arguments.out);
+  const Status prepared = arguments.inspection.prepare(recording.request, arguments.run,
+                                                       arguments.out, arguments.until);
+  if (!prepared) return refuse_replay(prepared.error());
   const auto replay = [&] { return replay_here(arguments, *until, recording); };
   if (arguments.no_fork || has_debugger()) return replay();
   return replay_in_child(recording, replay, [&](const scenarios::JobEnd& end) {
@@ -354,6 +372,7 @@ void add_replay(CLI::App& app, Program& program) {
       ->add_option("--disk", arguments->disk,
                    "of a crash point: write the files that the crash has left to this new folder")
       ->excludes("--until", "--out");
+  arguments->inspection.add_options(*command);
   command->add_flag("--no-fork", arguments->no_fork,
                     "run in this process, as under a debugger; a crash then gets no report");
   add_format_option(*command, arguments->format);

@@ -26,9 +26,11 @@ void add_rerun(CLI::App& app, Program& program) {
   command->group("");
   auto files = std::make_shared<std::vector<std::string>>();
   command->add_option("FILES", *files)->required()->expected(1, 2);
-  command->callback([files, &program] {
+  const CLI::Option* const cores = command->add_flag("--cores");
+  command->callback([files, cores, &program] {
     const std::string trace = files->size() > 1 ? files->back() : "";
-    program.exit = static_cast<Exit>(scenarios::rerun_main(program.systems, files->front(), trace));
+    program.exit = static_cast<Exit>(
+        scenarios::rerun_main(program.systems, files->front(), trace, cores->count() > 0));
   });
 }
 

@@ -78,7 +78,12 @@ bool CommandCluster::can(scenarios::FaultKind kind) const {
 }
 
 void CommandCluster::start_everything() {
-  host_.emplace(simulation(), command_->hosts(),
+  hosts::Options options = command_->hosts();
+  options.cores = core_order();
+  options.on_core = [this](NodeId host, const programs::CoreFile& core) {
+    note_core({simulation().name(host), now(), core});
+  };
+  host_.emplace(simulation(), std::move(options),
                 scenario().has_crash_points() && crash().fails_calls);
   nemesis_->arm();
   const auto end = std::bind_front(&CommandCluster::end_with, this);
@@ -86,6 +91,13 @@ void CommandCluster::start_everything() {
   if (!scenario().has_crash_points()) return host_->begin(command_->work(), end);
   if (!crash().is_drawn()) return give_up("the work has fewer cases than the number of this seed");
   crash().failing_call ? fail_call() : check_power_loss();
+}
+
+std::unique_ptr<hosts::Process> CommandCluster::execute(NodeId /*node*/, const std::string& line,
+                                                        TakeOutput take_output) {
+  hosts::Launch launch = CommandHost::launch_of("exec", line);
+  launch.on_log = std::move(take_output);
+  return booted().launch(std::move(launch));
 }
 
 void CommandCluster::check_power_loss() {
@@ -211,7 +223,7 @@ crash::Finding CommandCluster::explain() const {
 }
 
 std::map<std::string, std::string> CommandCluster::further_files() const {
-  std::map<std::string, std::string> files = {{"nodes/n1.log", last_ ? last_->log : ""}};
+  std::map<std::string, std::string> files = {{"nodes/n1.log", last_ ? last_->log : host_->log()}};
   if (crashed_) files["printed.txt"] = printed_;
   if (!crash_json_.empty()) files[crash::kCrashFile] = crash_json_;
   if (last_) last_->remarks.add_file(files);

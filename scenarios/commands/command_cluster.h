@@ -13,6 +13,7 @@
 #include "scenarios/commands/command_host.h"
 #include "scenarios/commands/prepared_command.h"
 #include "scenarios/crash_points/finding.h"
+#include "scenarios/programs/failures/inspectable.h"
 #include "scenarios/run/sim_cluster.h"
 
 namespace plumbline::commands {
@@ -23,7 +24,7 @@ namespace plumbline::commands {
 // - For a failing call, the work runs with that failure, and the check then runs on each distinct
 //   disk of crash::Afterwards.
 // - For a failed preflight, only the errand runs that has failed there.
-class CommandCluster final : public scenarios::SimCluster {
+class CommandCluster final : public scenarios::SimCluster, public programs::InspectableHosts {
  public:
   CommandCluster(const scenarios::System& system, const scenarios::Scenario& scenario,
                  sim::Options options, std::shared_ptr<PreparedCommand> command);
@@ -43,8 +44,12 @@ class CommandCluster final : public scenarios::SimCluster {
   const sim::DiskState* crashed_disk() const override {
     return crashed_ ? &crashed_->disk : nullptr;
   }
+  void write_cores(NodeId /*node*/) override { booted().write_cores(); }
+  std::unique_ptr<hosts::Process> execute(NodeId node, const std::string& line,
+                                          TakeOutput take_output) override;
 
  private:
+  hosts::Host& booted() { return static_cast<hosts::Host&>(*simulation().node(kHostNode)); }
   const scenarios::CrashSpec& crash() const { return *scenario().program->server->crash; }
   // Only an errand starts the host.
   bool may_start(NodeId /*node*/) const override { return false; }

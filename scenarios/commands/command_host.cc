@@ -67,21 +67,25 @@ CommandHost::~CommandHost() {
   if (process_) simulation_.kill(kHostNode);
 }
 
+hosts::Launch CommandHost::launch_of(const std::string& name, const std::string& line) {
+  return {.command = {"/bin/sh", "-c", line},
+          .environment = {"DATA=" + harness::host_data(kHostNode),
+                          "TMPDIR=" + harness::host_tmpdir(kHostNode)},
+          .name = name};
+}
+
 std::unique_ptr<Node> CommandHost::boot(World& world) {
   std::unique_ptr<hosts::Host> host = (*hosts_)->boot(world);
-  const std::string temporary = harness::host_tmpdir(kHostNode);
-  hosts::Launch launch{
-      .command = {"/bin/sh", "-c", errand_.line},
-      .environment = {"DATA=" + harness::host_data(kHostNode), "TMPDIR=" + temporary},
-      .name = errand_.name,
-      .on_output = [this, &world](std::string_view bytes) { take_output(world, bytes, true); },
-      .on_log = [this, &world](std::string_view bytes) { take_output(world, bytes, false); },
-      .on_end = [this] { finish(); },
-      .on_remark =
-          [this](const std::string& text) { outcome_.remarks.add("the " + errand_.name, text); }};
+  hosts::Launch launch = launch_of(errand_.name, errand_.line);
+  launch.on_output = [this, &world](std::string_view bytes) { take_output(world, bytes, true); };
+  launch.on_log = [this, &world](std::string_view bytes) { take_output(world, bytes, false); };
+  launch.on_end = [this] { finish(); };
+  launch.on_remark = [this](const std::string& text) {
+    outcome_.remarks.add("the " + errand_.name, text);
+  };
   if (errand_.printed) {
     launch.command.back().insert(0, "exec <\"$PRINTED\"; ");
-    launch.environment.push_back("PRINTED=" + temporary + kPrintedFile);
+    launch.environment.push_back("PRINTED=" + harness::host_tmpdir(kHostNode) + kPrintedFile);
   }
   process_ = host->launch(std::move(launch));
   process_->close_input();

@@ -63,6 +63,10 @@ class CommandHost {
   std::unique_ptr<Node> boot(World& world);
   // When the first process ends, the others are killed. `on_end` is then called in its own event.
   void begin(Errand errand, std::function<void(Outcome)> on_end);
+  // A line for the shell, with the variables of an errand.
+  static hosts::Launch launch_of(const std::string& name, const std::string& line);
+  // Of the errand that runs.
+  const std::string& log() const { return outcome_.log; }
   // Null if the machine allows no hosts.
   hosts::Hosts* hosts() const { return hosts_ ? hosts_->get() : nullptr; }
 

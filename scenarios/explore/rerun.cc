@@ -12,12 +12,14 @@
 #include <array>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <utility>
 #include <vector>
 
 #include "nodes/base/json/json.h"
+#include "scenarios/explore/crash_cores.h"
 #include "scenarios/explore/crashes/diagnosis.h"
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/spec/run_file.h"
@@ -115,6 +117,7 @@ std::string hash_and_events(const RunRequest& request, const std::string& trace)
   Json answer{{"trace_hash", run.simulation().trace().hash()},
               {"events", run.simulation().events()}};
   if (request.scenario.program) {
+    answer["notes"] = describe_crash_cores(run);
     RunResult result;
     if (request.scenario.has_server()) {
       result = run.judge();
@@ -125,15 +128,17 @@ std::string hash_and_events(const RunRequest& request, const std::string& trace)
     if (result.verdict == RunVerdict::kInfrastructure) return "ended early: " + result.sentence;
   }
   if (!trace.empty() && !run.simulation().trace().write(trace)) return {};
-  return dump_json(answer);
+  return dump_json_lossy(answer);
 }
 
 }  // namespace
 
-Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace) {
+Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace,
+                           bool leaves_cores) {
   Rerun rerun;
   std::vector<std::string> arguments = {"plumbline", "rerun", run_json};
   if (!trace.empty()) arguments.push_back(trace);
+  if (leaves_cores) arguments.emplace_back("--cores");
   // The new process has a time limit of its own. That of this job would take its verdict with it.
   const bool was_waiting =
       sim::vitals != nullptr && std::exchange(sim::vitals->waits_for_children, true);
@@ -155,10 +160,12 @@ Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace
   rerun.trace_hash = answer["trace_hash"].get<std::uint64_t>();
   rerun.events = answer["events"].get<std::uint64_t>();
   rerun.verdict = answer.value("verdict", "");
+  rerun.notes = answer.value("notes", rerun.notes);
   return rerun;
 }
 
-int rerun_main(const Systems& systems, const std::string& run_json, const std::string& trace) {
+int rerun_main(const Systems& systems, const std::string& run_json, const std::string& trace,
+               bool leaves_cores) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::setlocale(LC_ALL, "");
   Result<RunFile> file = load_run(run_json);
@@ -174,6 +181,7 @@ int rerun_main(const Systems& systems, const std::string& run_json, const std::s
   RunRequest request = request_of(systems, *file);
   request.trace.keep =
       trace.empty() ? sim::TraceMemory::Keep::kNothing : sim::TraceMemory::Keep::kAll;
+  if (leaves_cores) order_crash_cores(request, std::filesystem::path(run_json).parent_path());
   const auto run_job = [&](bool warms_up, bool runs) {
     const auto job = [&] {
       if (warms_up && !request.scenario.program) warm_up(request);

@@ -181,8 +181,13 @@ void Child::transfer(std::string_view& unsent, Step& step) {
 // Returns whether the step has ended. A line after `done` belongs to the next step.
 bool Child::take_lines(Step& step) {
   for (std::size_t end = 0; !step.stopped && (end = unread_.find('\n')) != unread_.npos;) {
-    Result<Line> line = parse_line(std::string_view(unread_).substr(0, end));
+    const std::string text = unread_.substr(0, end);
     unread_.erase(0, end + 1);
+    if (auto core = takes_cores_ ? supervisor::parse_core_line(text) : std::nullopt) {
+      step.cores.push_back(std::move(*core));
+      continue;
+    }
+    Result<Line> line = parse_line(text);
     if (!line) {
       step.stopped = {"protocol", line.error().detail};
     } else if (auto* const stopped = std::get_if<Stopped>(&*line)) {

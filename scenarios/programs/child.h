@@ -9,6 +9,7 @@
 
 #include "scenarios/programs/protocol.h"
 #include "scenarios/spec/scenario.h"
+#include "sim/supervisor/core_notes.h"
 
 namespace plumbline::programs {
 
@@ -26,6 +27,7 @@ struct Step {
   std::string log;  // the end of its stderr
   Done done;
   std::optional<Stopped> stopped;
+  std::vector<supervisor::CoreFile> cores = {};
 
   const std::vector<std::string>& inputs() const { return stopped ? stopped->inputs : done.inputs; }
   const std::string& calls() const { return stopped ? stopped->calls : done.calls; }
@@ -45,6 +47,8 @@ class Child {
 
   // Blocks until the step has ended. REQUIRES: no earlier step has stopped.
   Step step(std::string_view line);
+  // Call it if the first line orders core files.
+  void take_cores() { takes_cores_ = true; }
   pid_t id() const { return id_; }
 
  private:
@@ -53,6 +57,7 @@ class Child {
   std::optional<Stopped> find_exit() const;
 
   bool is_supervised_;
+  bool takes_cores_ = false;
   bool is_between_steps_ = false;
   pid_t id_ = -1;
   std::optional<Stopped> failed_start_;

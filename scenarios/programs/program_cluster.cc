@@ -42,6 +42,10 @@ const ProgramNode* ProgramCluster::program_at(NodeId node) const {
   return static_cast<const ProgramNode*>(simulation().node(node));
 }
 
+void ProgramCluster::write_cores(NodeId node) {
+  static_cast<ProgramNode*>(simulation().node(node))->write_cores();
+}
+
 std::string ProgramCluster::note_step(NodeId node, const Step& step) {
   input_paths_.insert(step.inputs().begin(), step.inputs().end());
   std::uint64_t& hash = log_hashes_[node];

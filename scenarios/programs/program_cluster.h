@@ -7,6 +7,7 @@
 
 #include "scenarios/programs/arrivals.h"
 #include "scenarios/programs/failure.h"
+#include "scenarios/programs/failures/inspectable.h"
 #include "scenarios/programs/failures/remarks.h"
 #include "scenarios/programs/refused_write.h"
 #include "scenarios/programs/router.h"
@@ -18,7 +19,7 @@ class ProgramNode;
 struct Step;
 
 // The simulated cluster of a program. Its clients find it in Recorder::reference().
-class ProgramCluster final : public scenarios::SimCluster {
+class ProgramCluster final : public scenarios::SimCluster, public Inspectable {
  public:
   ProgramCluster(const scenarios::System& system, const scenarios::Scenario& scenario,
                  sim::Options options);
@@ -52,6 +53,7 @@ class ProgramCluster final : public scenarios::SimCluster {
   checker::CheckResult check_history(const checker::CheckOptions& options) const override;
   void revise_verdict(scenarios::RunResult& result) const override;
   std::map<std::string, std::string> further_files() const override;
+  void write_cores(NodeId node) override;
 
  private:
   std::unique_ptr<Node> make_node(World& world) override;

@@ -8,6 +8,7 @@
 #include "scenarios/programs/disk_service.h"
 #include "scenarios/programs/program_cluster.h"
 #include "scenarios/programs/setup.h"
+#include "sim/supervisor/lines.h"
 #include "sim/trace_details.h"
 
 namespace plumbline::programs {
@@ -52,13 +53,13 @@ void ProgramNode::step(std::string_view message) {
   if (has_stopped_) return;
   Step step = child_.step(step_line(message, step_members(!message.empty())));
   append_log(log_, cluster_.note_step(world_.self, step));
+  note_cores(step);
   for (const sim::Preemption& one : step.preemptions())
     sim::OperatingSystem::of(world_).note_preemption(one);
   if (is_straced())
     cluster_.simulation().trace().details()->take_system_calls(world_.self, step.calls());
   if (!step.log.empty()) log_text(world_, step.log);
-  cluster_.refused_write().take_step(cluster_.simulation().name(world_.self), step.log,
-                                     step.stopped.has_value());
+  cluster_.refused_write().take_step(name(), step.log, step.stopped.has_value());
   // How far a program gets in an endless step depends on the machine, so its messages are dropped.
   if (step.stopped) return stop(*step.stopped);
   if (is_flooding(step.messages.size())) {
@@ -81,6 +82,11 @@ Json ProgramNode::step_members(bool has_message) {
   }
   if (!seeded_future_ && is_timed(*cluster_.scenario().program)) members["timed"] = true;
   if (!seeded_future_ && is_straced()) members["strace"] = true;
+  if (CoreOrder order = cluster_.core_order(); !seeded_future_ && order.includes(name())) {
+    order.node = name();
+    members["cores"] = supervisor::encode_core_order(order);
+    child_.take_cores();
+  }
   if (const auto order = sim::OperatingSystem::of(world_).take_preemption_order()) {
     Json& list = members["preempt"] = {order->seed, order->steps_per_second};
     for (const std::uint32_t id : order->spared) list.push_back(id);
@@ -90,6 +96,17 @@ Json ProgramNode::step_members(bool has_message) {
     members["seed"] = world_.random.below(Key("program.seed").with(future), std::uint64_t{1} << 53);
   return members;
 }
+
+void ProgramNode::write_cores() {
+  if (seeded_future_ && !has_stopped_)
+    note_cores(child_.step(step_line({}, {{"write_cores", true}})));
+}
+
+void ProgramNode::note_cores(const Step& step) {
+  for (const CoreFile& core : step.cores) cluster_.note_core({name(), cluster_.now(), core});
+}
+
+std::string ProgramNode::name() const { return cluster_.simulation().name(world_.self); }
 
 bool ProgramNode::is_straced() const {
   return sim::is_straced(cluster_.simulation().trace().details(), world_.self);
@@ -154,7 +171,7 @@ void ProgramNode::continue_setup() {
 
 void ProgramNode::stop(const Stopped& stopped) {
   has_stopped_ = true;
-  const Failure failure = failure_of(cluster_.simulation().name(world_.self), stopped, log_);
+  const Failure failure = failure_of(name(), stopped, log_);
   // To exit is the right answer to a disk that fails.
   const bool is_excused = cluster_.disk_was_damaged(world_.self) ||
                           (has_disk_error_ && cluster_.disk_was_tormented(world_.self));

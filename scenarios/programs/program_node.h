@@ -25,11 +25,14 @@ class ProgramNode final : public Node {
   bool is_set_up() const { return setup_.empty(); }
   // The rest of a sentence, if the node has not answered its setup, or has sent nothing since.
   std::optional<std::string> describe_silence() const;
+  void write_cores();
 
  private:
+  void note_cores(const Step& step);
   void receive(NodeId from, BytesView line);
   void step(std::string_view message);
   Json step_members(bool has_message);
+  std::string name() const;
   bool is_straced() const;
   bool is_flooding(std::size_t messages);
   void take_state(Done done);

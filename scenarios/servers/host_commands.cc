@@ -100,6 +100,8 @@ std::unique_ptr<Node> HostCommands::boot(
   return booted;
 }
 
+hosts::Host& HostCommands::host(NodeId node) const { return *booted_.at(node)->host; }
+
 std::unique_ptr<harness::Command> HostCommands::launch(NodeId host,
                                                        const harness::ChildOptions& options,
                                                        Lines lines, std::function<void()> on_end) {

@@ -29,6 +29,8 @@ class HostCommands final : public harness::Commands {
   std::unique_ptr<Node> boot(World& world,
                              const std::function<std::unique_ptr<Node>()>& make_tenant = {});
   hosts::Hosts& hosts() const { return *hosts_; }
+  // REQUIRES: the node is up.
+  hosts::Host& host(NodeId node) const;
 
   // `on_end` is not called if the command ends with its host.
   std::unique_ptr<harness::Command> launch(NodeId host, const harness::ChildOptions& options,

@@ -4,6 +4,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "real/harness/hosts/host_folders.h"
+#include "real/harness/launch_command.h"
 #include "real/harness/server/own_workload.h"
 #include "real/harness/server/script_verdict.h"
 #include "real/harness/server/server_system.h"
@@ -59,6 +61,10 @@ Status ServerCluster::open_hosts() {
   };
   options.has_unread_damage = [this](NodeId host) { return encounters_->has_unread_damage(host); };
   options.before_file_call = std::bind_front(&ServerCluster::before_file_call, this);
+  options.cores = core_order();
+  options.on_core = [this](NodeId host, const programs::CoreFile& core) {
+    note_core({simulation().name(host), now(), core});
+  };
   const auto hosts = hosts::Hosts::open(simulation(), std::move(options));
   if (!hosts) return hosts.error();
   commands_ = std::make_shared<HostCommands>(
@@ -183,6 +189,20 @@ void ServerCluster::server_ended(NodeId node) {
   if (run_->failure()) simulation().abort_run(run_->failure()->property);
   if (was_asked) return std::exchange(state.on_orderly_end, {})();
   state.has_ended = true;
+}
+
+std::unique_ptr<hosts::Process> ServerCluster::execute(NodeId node, const std::string& line,
+                                                       TakeOutput take_output) {
+  hosts::Launch launch{
+      .command =
+          server_->command(node, "\nset +e; cd $DATA; eval " + harness::quote_for_shell(line))
+              .arguments,
+      .environment = script_->variables_of(node),
+      .name = "exec",
+      .on_log = std::move(take_output)};
+  launch.command.insert(launch.command.begin(), harness::ServerFile::kShell);
+  launch.environment.push_back("TMPDIR=" + harness::host_tmpdir(node));
+  return commands_->host(node).launch(std::move(launch));
 }
 
 void ServerCluster::pause_client(std::uint32_t client, bool begins) {

@@ -13,6 +13,7 @@
 #include "real/harness/server/script_run.h"
 #include "scenarios/crash_points/call_log.h"
 #include "scenarios/crash_points/finding.h"
+#include "scenarios/programs/failures/inspectable.h"
 #include "scenarios/programs/failures/remarks.h"
 #include "scenarios/run/encounters.h"
 #include "scenarios/run/sim_cluster.h"
@@ -44,7 +45,7 @@ struct CrashRun {
 //
 // This class supplies the processes and the evidence of faults. harness::ScriptRun has the phases,
 // the restarts and the verdict, as on real processes.
-class ServerCluster final : public scenarios::SimCluster {
+class ServerCluster final : public scenarios::SimCluster, public programs::InspectableHosts {
  public:
   ServerCluster(const scenarios::System& system, const scenarios::Scenario& scenario,
                 sim::Options options, std::shared_ptr<const PreparedServer> server,
@@ -73,6 +74,9 @@ class ServerCluster final : public scenarios::SimCluster {
   bool has_own_fault_struck(const Fault& fault) const override {
     return run_->has_own_fault_struck(fault);
   }
+  void write_cores(NodeId node) override { commands_->host(node).write_cores(); }
+  std::unique_ptr<hosts::Process> execute(NodeId node, const std::string& line,
+                                          TakeOutput take_output) override;
 
   // -- server_disks.cc
   void set_disk_fault(NodeId node, const scenarios::DiskFault& fault) override;

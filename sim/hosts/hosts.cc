@@ -21,6 +21,7 @@ namespace {
 namespace socket_note = programs::supervisor::socket_note;
 using process_note::ToSimulator;
 using process_note::ToSupervisor;
+using programs::supervisor::CoreFile;
 using programs::supervisor::Stopped;
 
 // Two runs that differ show it in their system calls long before their traffic does.
@@ -81,6 +82,15 @@ class SteppedHost : public Host {
     return commands_.launch(std::move(launch));
   }
 
+  void write_cores() override {
+    if (!has_started_ || run_->has_stopped) return;
+    for (const Note& note : run_->supervisor.exchange(
+             {ToSupervisor::encode(process_note::BeginStep{world_.self.value, 0, 0}),
+              ToSupervisor::encode(process_note::WriteCores{})})) {
+      if (ToSimulator::holds<CoreFile>(note)) take(note);
+    }
+  }
+
  private:
   void send(Note note) {
     if (unsent_.empty()) step_at(world_.clock.now());
@@ -139,6 +149,7 @@ class SteppedHost : public Host {
   void on(const process_note::SystemCalls& calls) {
     run_->simulation.trace().details()->take_system_calls(world_.self, calls.lines);
   }
+  void on(const CoreFile& core) { run_->options.on_core(world_.self, core); }
   void on(const sim::Preemption& preemption) {
     sim::OperatingSystem::of(world_).note_preemption(preemption);
   }
@@ -180,8 +191,8 @@ Result<std::shared_ptr<Hosts>> Hosts::open(sim::Simulation& simulation, Options 
   if (options.servers > kServersMax)
     return Error{Errc::kInvalid, std::to_string(options.servers) +
                                      " servers need too many addresses; use at most 253"};
-  const Note request =
-      ToSupervisor::encode(process_note::Open{options.servers, options.view, options.host_folders});
+  const Note request = ToSupervisor::encode(
+      process_note::Open{options.servers, options.view, options.host_folders, options.cores});
   const auto run = std::make_shared<Run>(simulation, std::move(options));
   const Note answer = run->supervisor.exchange({request}).back();
   if (ToSimulator::holds<Stopped>(answer))

@@ -12,6 +12,7 @@
 #include "nodes/world/world.h"
 #include "real/inputs/folder_view.h"
 #include "sim/file_call.h"
+#include "sim/supervisor/core_notes.h"
 #include "sim/world.h"
 
 // Simulated nodes on which unchanged programs of Linux run.
@@ -48,6 +49,8 @@ class Process {
 class Host : public Node {
  public:
   virtual std::unique_ptr<Process> launch(Launch launch) = 0;
+  // One for each process, by Options::cores. It takes effect at once, and is no event of the run.
+  virtual void write_cores() = 0;
 };
 
 struct Options {
@@ -73,6 +76,8 @@ struct Options {
   std::function<void(NodeId server, const sim::FileCall&)> before_file_call = {};
   // Asked at each boot of a server.
   std::function<std::optional<sim::CallFailure>(NodeId server)> planned_failure = {};
+  programs::supervisor::CoreOrder cores = {};
+  std::function<void(NodeId server, const programs::supervisor::CoreFile&)> on_core = {};
   bool runs_to_an_end = false;  // a test program, and not a server
 };
 

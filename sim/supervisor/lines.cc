@@ -9,11 +9,13 @@
 #include "nodes/base/parse_number.h"
 #include "nodes/base/percent.h"
 #include "nodes/base/quote_json.h"
+#include "sim/supervisor/note_encoding.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
 
 constexpr std::size_t kUnfinishedBytesMax = 200;
+constexpr std::string_view kCoreLine = R"({"plumbline_core":)";
 
 // Removes a name or a value from the front of `text`, and the delimiter that follows it.
 std::string_view take_json(std::string_view& text) {
@@ -74,6 +76,21 @@ sim::PreemptionOrder parse_order(std::string_view list) {
           {numbers.begin() + 2, numbers.end()}};
 }
 
+// Both ends are the same executable, so these travel as in a note.
+template <class Fields>
+std::string encode_as_note(const Fields& fields) {
+  std::string bytes;
+  append_field(bytes, fields);
+  return encode_percent(bytes);
+}
+
+template <class Fields>
+Fields decode_quoted_note(std::string_view text) {
+  const std::string bytes = decode_percent_leniently(text.substr(1, text.rfind('"') - 1));
+  std::string_view rest = bytes;
+  return take_field<Fields>(rest);
+}
+
 }  // namespace
 
 Stopped cannot_trace(const std::string& reason) {
@@ -117,6 +134,10 @@ Step parse_step(std::string_view line) {
       step.is_straced = value == "true";
     } else if (name == R"("preempt")") {
       step.preemption = parse_order(value);
+    } else if (name == R"("cores")") {
+      step.cores = decode_quoted_note<CoreOrder>(value);
+    } else if (name == R"("write_cores")") {
+      step.writes_cores = value == "true";
     } else if (name != R"("lockstep")") {
       members += fmt::format("{}{}:{}", members.empty() ? "" : ",", name, value);
     }
@@ -146,6 +167,20 @@ std::string stopped_line(const Stopped& stopped, const std::vector<std::string>&
              R"({{"stopped":"{}","text":{}{}}})", stopped.kind, quote_json(stopped.text),
              inputs_member(inputs) + calls_member(calls) + preemptions_member(preemptions)) +
          "\n";
+}
+
+std::string encode_core_order(const CoreOrder& order) { return encode_as_note(order); }
+
+std::string core_lines(const std::vector<CoreFile>& cores) {
+  std::string lines;
+  for (const CoreFile& core : cores)
+    lines += fmt::format("{}\"{}\"}}\n", kCoreLine, encode_as_note(core));
+  return lines;
+}
+
+std::optional<CoreFile> parse_core_line(std::string_view line) {
+  if (!line.starts_with(kCoreLine)) return std::nullopt;
+  return decode_quoted_note<CoreFile>(line.substr(kCoreLine.size()));
 }
 
 std::optional<Step> read_step(std::string& buffer) {

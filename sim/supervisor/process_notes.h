@@ -7,6 +7,7 @@
 
 #include "real/inputs/folder_view.h"
 #include "sim/preemption/preemption.h"
+#include "sim/supervisor/core_notes.h"
 #include "sim/supervisor/lines.h"
 #include "sim/supervisor/note_encoding.h"
 
@@ -21,6 +22,7 @@ struct Open {
   std::int64_t servers;
   real::FolderView view;
   std::vector<std::string> host_folders;
+  CoreOrder cores = {};
 };
 struct BeginStep {
   std::int64_t node;
@@ -33,6 +35,8 @@ struct Start {
   std::uint64_t boot;  // differs from that of the last start if the host has lost power since
 };
 struct ShutDown {};
+// Follows BeginStep alone. No thread runs, and the clocks are ignored.
+struct WriteCores {};
 // The host was paused, as if by SIGSTOP and SIGCONT to all its processes.
 struct Resumed {};
 struct Launch {
@@ -59,8 +63,9 @@ struct Drop {
   std::uint64_t command;
 };
 
-using ToSupervisor = Vocabulary<Note::Topic::kProcesses, Open, BeginStep, Start, ShutDown, Resumed,
-                                Launch, Input, CloseInput, Signal, Drop, sim::PreemptionOrder>;
+using ToSupervisor =
+    Vocabulary<Note::Topic::kProcesses, Open, BeginStep, Start, ShutDown, WriteCores, Resumed,
+               Launch, Input, CloseInput, Signal, Drop, sim::PreemptionOrder>;
 
 // Where the simulator finds the host's files.
 struct Root {
@@ -103,6 +108,6 @@ struct Done {
 };
 
 using ToSimulator = Vocabulary<Note::Topic::kProcesses, Root, Output, Log, Remark, InputRead, Ended,
-                               MachineFile, SystemCalls, Done, Stopped, sim::Preemption>;
+                               MachineFile, SystemCalls, CoreFile, Done, Stopped, sim::Preemption>;
 
 }  // namespace plumbline::programs::supervisor::process_note

@@ -8,6 +8,7 @@
 #include "sim/supervisor/lines.h"
 #include "sim/supervisor/process_notes.h"
 #ifdef PLUMBLINE_TRACING
+#include "sim/supervisor/traced/core_dumper.h"
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/program.h"
 #endif
@@ -23,14 +24,19 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
     if (!step) return 0;
 #ifdef PLUMBLINE_TRACING
     Children children(hang_after);
+    CoreDumper cores(step->cores);
     Program program(command, *step, children);
+    program.cores = &cores;
     const auto take_calls = [&](bool has_stopped) {
       return program.strace ? program.strace->take_lines(has_stopped) : "";
     };
     for (; step; step = read_step(buffer)) {
       try {
-        program.run(*step);
+        step->writes_cores ? cores.dump_all(program) : program.run(*step);
+        write_all(STDOUT_FILENO, core_lines(cores.take_written()));
       } catch (const Stopped& stopped) {
+        cores.dump_hang(program, stopped);
+        write_all(STDOUT_FILENO, core_lines(cores.take_written()));
         write_all(STDOUT_FILENO, stopped_line(stopped, program.new_inputs, take_calls(true),
                                               program.preempter.take_preemptions()));
         return 1;

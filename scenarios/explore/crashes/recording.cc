@@ -60,7 +60,8 @@ std::string replace_trace(SimRun& run, const std::string& directory) {
 }  // namespace
 
 GuardedRun::GuardedRun(RunRequest request, const LastWords& last_words) {
-  request.before_start = [&](SimRun& run) {
+  request.before_start = [&, earlier = request.before_start](SimRun& run) {
+    if (earlier) earlier(run);
     // Outside of a job, the message of a crash would be lost with the captured output.
     if (sim::vitals != nullptr) capture_.emplace(run.simulation());
     if (!last_words) return;

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "nodes/base/assert.h"
+#include "sim/supervisor/traced/core_dumper.h"
 #include "sim/supervisor/traced/file_model.h"
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/namespaces.h"
@@ -78,10 +79,12 @@ process_note::Done done_note(const Host& host) {
 
 class AllHosts {
  public:
-  explicit AllHosts(const Open& open) : open_(open) {}
+  AllHosts(const Open& open, CoreDumper& cores) : open_(open), cores_(cores) {}
 
   std::vector<Note> step(std::span<const Note> notes) {
     const auto step = ToSupervisor::decode_as<BeginStep>(notes.front());
+    if (notes.size() > 1 && ToSupervisor::holds<process_note::WriteCores>(notes[1]))
+      return write_cores(step.node);
     children_.begin_step();
     if (notes.size() > 1 && ToSupervisor::holds<process_note::Start>(notes[1])) {
       start(step, ToSupervisor::decode_as<process_note::Start>(notes[1]));
@@ -103,8 +106,11 @@ class AllHosts {
         return !ToSimulator::holds<process_note::Log>(note) &&
                !ToSimulator::holds<process_note::Remark>(note);
       });
+      cores_.dump_hang(host.program, stopped);
       host.send(stopped);
     }
+    for (const CoreFile& core : cores_.take_written())
+      host.notes.insert(host.notes.begin(), ToSimulator::encode(core));
     for (std::string& path : std::exchange(host.program.new_inputs, {})) {
       host.notes.insert(host.notes.end() - 1,
                         ToSimulator::encode(process_note::MachineFile{std::move(path)}));
@@ -136,6 +142,16 @@ class AllHosts {
     const std::string root = namespaces_[entered_ = step.node].root();
     running_.try_emplace(step.node, open_, step, start.seed, kernel, children_);
     running_.at(step.node).host.send(process_note::Root{root});
+    running_.at(step.node).program.cores = &cores_;
+  }
+
+  std::vector<Note> write_cores(std::int64_t node) {
+    if (std::exchange(entered_, node) != node) namespaces_.at(node).enter();
+    cores_.dump_all(running_.at(node).program);
+    std::vector<Note> notes;
+    for (const CoreFile& core : cores_.take_written()) notes.push_back(ToSimulator::encode(core));
+    notes.push_back(ToSimulator::encode(process_note::Done{}));
+    return notes;
   }
 
   std::vector<Note> shut_down(Host& host) {
@@ -154,6 +170,7 @@ class AllHosts {
   }
 
   const Open& open_;
+  CoreDumper& cores_;
   Children children_{kHangAfter, kStepsOnOneCore};
   Namespaces shared_;
   std::map<std::int64_t, Kernel> kernels_;
@@ -167,9 +184,10 @@ class AllHosts {
 int serve_hosts(const Open& open) {
   std::signal(SIGPIPE, SIG_IGN);
   try {
+    CoreDumper cores(open.cores);
     leave_machine(open.servers);
     show_checkout(open.view);
-    AllHosts hosts(open);
+    AllHosts hosts(open, cores);
     send_notes(STDIN_FILENO, {ToSimulator::encode(process_note::Done{})});
     for (std::vector<Note> notes; !(notes = receive_notes(STDIN_FILENO)).empty();)
       send_notes(STDIN_FILENO, hosts.step(notes));

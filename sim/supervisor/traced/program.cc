@@ -17,6 +17,7 @@
 #include "nodes/base/hash.h"
 #include "sim/supervisor/environment.h"
 #include "sim/supervisor/traced/calls.h"
+#include "sim/supervisor/traced/core_dumper.h"
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/inputs.h"
 #include "sim/supervisor/traced/launch.h"
@@ -309,6 +310,7 @@ void Program::on_signal(Thread& thread, int signal) {
   ::ptrace(PTRACE_SETSIGINFO, thread.tid(), 0, &info);
   if ((host != nullptr || !is_first_process(thread)) && thread.is_fatal(signal))
     abandon_mutexes_of_process(*this, thread.process);
+  if (cores->is_ordered() && thread.is_fatal(signal)) cores->dump_crash(*this, thread, info);
   // After a handler the thread does not repeat its poll, and the next poll has its own timeout.
   if (thread.poll_deadline && thread.has_handler(signal)) thread.poll_deadline.reset();
   thread.signal = signal;

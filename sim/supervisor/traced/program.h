@@ -23,6 +23,7 @@
 
 namespace plumbline::programs::supervisor {
 
+class CoreDumper;
 struct Host;
 
 // The real, effective and saved id that a thread on a host believes it has. The kernel knows only
@@ -156,7 +157,8 @@ class Program {
     return streams.copy_of(real_pids.at(thread.process), descriptor);
   }
 
-  Host* host = nullptr;  // null for a Maelstrom node
+  Host* host = nullptr;         // null for a Maelstrom node
+  CoreDumper* cores = nullptr;  // set before the first step
   Scheduler scheduler;
   std::optional<Strace> strace;  // set before the first command, or never
   Preempter preempter;

@@ -5,30 +5,53 @@
 
 #include "reports/json_fields.h"
 #include "scenarios/cli/suite_files.h"
-#include "scenarios/explore/campaign.h"
+#include "scenarios/explore/crash_cores.h"
+#include "scenarios/explore/crashes/diagnosis.h"
+#include "scenarios/explore/seed_job.h"
 
 namespace plumbline::cli {
+namespace {
+
+// This is the second run of the failure already, so it needs no further one, unlike a seed.
+std::string record_preflight(const scenarios::SeedJob& job) {
+  scenarios::Recording recording = job.recording();
+  recording.request.trace.keep = sim::TraceMemory::Keep::kAll;
+  scenarios::order_crash_cores(recording.request, recording.directory);
+  scenarios::GuardedRun run(recording.request, nullptr);
+  run->run();
+  run.end_capture();
+  scenarios::RunResult result = run->judge();
+  if (result.verdict == scenarios::RunVerdict::kPass)
+    return R"({"sentence":"its second run has passed"})";
+  for (const std::string& note : scenarios::describe_crash_cores(*run))
+    result.cautions.push_back(note);
+  const Status written =
+      write_run_directory(recording.directory, recording.file, result, run->cluster());
+  if (!written) return reports::dumped({{"sentence", written.error().detail}});
+  return to_json(
+      scenarios::ResultLine{.request = job.request, .result = result, .run = job.run_directory()});
+}
+
+}  // namespace
 
 std::string save_failed_preflight(const Program& program, scenarios::Scenario preflight,
                                   const std::string& out, std::string error) {
   if (!program.systems.complete(preflight, out)) return error;
-  scenarios::SeedJob job{
+  const scenarios::SeedJob job{
       .request = scenarios::request_of(program.systems, {.scenario = std::move(preflight)}),
       .out = out,
       .program = program.systems.program()};
-  job.request.trace.keep = sim::TraceMemory::Keep::kAll;
-  const std::string folder = std::filesystem::path(out) / job.run_directory();
+  const std::string folder = job.recording().directory;
   std::error_code ignored;
   std::filesystem::remove_all(folder, ignored);
   const scenarios::JobEnd end =
-      scenarios::ForkPool({}).run_all({[&] { return scenarios::run_seed(job); }}).front();
-  const reports::Json line = reports::parsed(
-      end.has_answer() ? end.answer : scenarios::Campaign::line_of_dead_job(job, end));
-  if (reports::text_in(line, "run").empty()) {
-    const bool has_passed = reports::text_in(line, "verdict") == "pass";
-    return error + "\nthe preflight is not saved: " +
-           (has_passed ? "its second run has passed" : reports::text_in(line, "sentence"));
-  }
+      scenarios::ForkPool({}).run_all({[&] { return record_preflight(job); }}).front();
+  if (!end.has_answer())
+    return error + "\nthe preflight is not saved: its second run " +
+           scenarios::diagnose(end).sentence;
+  const reports::Json line = reports::parsed(end.answer);
+  if (reports::text_in(line, "run").empty())
+    return error + "\nthe preflight is not saved: " + reports::text_in(line, "sentence");
   write_run_page(folder);
   for (const reports::Json& note : reports::member(line, "notes")) {
     const std::string text = note.get<std::string>();

@@ -33,7 +33,7 @@ struct CoreProcess {
 };
 
 // Writes a core file of Linux on x86-64. It takes the memory in any order and stops at a size, so
-// its table of segments comes last. Pages of zeros take no room.
+// its table of segments comes last. Pages of zeros take no space.
 class ElfCore {
  public:
   // `file` is empty, and stays open.

@@ -24,15 +24,17 @@ class Debugged(Case):
 
     def gdb(self, command, *lines):
         """Runs the gdb command as it was printed."""
-        done = subprocess.run([*shlex.split(command), "-nx", "-batch", *(f"-ex={x}" for x in lines)],
-                              cwd=self.folder, env={**self.variables, "HOME": self.folder}, text=True, check=False,
+        words = [*shlex.split(command), "-nx", "-batch", "-iex=set auto-load python-scripts off"]
+        done = subprocess.run([*words, *(f"-ex={line}" for line in lines)], cwd=self.folder,
+                              env={**self.variables, "HOME": self.folder}, text=True, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         # gdb also complains about the sources of the C library.
         self.assertNotRegex(done.stdout, r"warning: (?!\d+\t)|Cannot |Can't ")
         return done.stdout
 
     def values(self, command, *expressions):
-        return re.findall(r"^\$\d+ = (.*)", self.gdb(command, *(f"p {x}" for x in expressions)), re.M)
+        printed = self.gdb(command, *(f"p {one}" for one in expressions))
+        return re.findall(r"^\$\d+ = (.*)", printed, re.M)
 
     def stop(self, *words, code=PASSED):
         return json.loads(self.replay_seed("--format=json", *words, code=code).splitlines()[0])
@@ -74,7 +76,8 @@ class Cores(Debugged):
         self.build()
         self.node(start=f"import subprocess; subprocess.Popen({TICKER.split()})")
         self.sim(*ECHO)
-        self.assert_ticker(self.core_of("./ticker", self.stop("--until=750ms", "--core=n0"))["gdb"], 7)
+        stopped = self.stop("--until=750ms", "--core=n0")
+        self.assert_ticker(self.core_of("./ticker", stopped)["gdb"], 7)
         self.assertEqual(self.stop("--core=n0")["trace_hash"], self.result()["trace_hash"])
         self.assertIn("--exec needs a host",
                       self.replay_seed("--until=1s", "--exec", "n0", "ls", code=USAGE))
@@ -86,7 +89,7 @@ class Cores(Debugged):
         self.assert_ticker(re.search(r"\./ticker\n  (gdb .*)", told)[1], 5)
 
     def test_a_deadlock_has_cores_at_the_end_of_its_run(self):
-        self.node(on_echo="import threading; lock = threading.Lock(); lock.acquire(); lock.acquire()")
+        self.node(start="import threading; lock = threading.Lock()", on_echo="lock.acquire()")
         self.sim(*ECHO, code=VIOLATION)
         run = f"out/{self.result()['run']}"
         self.assertFalse((self.folder / run / "cores").exists())
@@ -124,7 +127,7 @@ class Crashes(Debugged):
     def assert_crashed(self, told, ticks):
         command = re.search(r"open (it|this one) with: (gdb .*\.core)", told)[2]
         self.assertRegex(self.gdb(command, "bt", "p ticks", "p $_siginfo.si_signo"),
-                         rf"(?s)SIGSEGV.*write_through \(pointer=0x0\).* main .*= {ticks}\n.*= 11\n")
+                         rf"(?s)SIGSEGV.*write_through \(pointer=0x0.* main .*= {ticks}\n.*= 11\n")
         return command
 
     def test_a_server_leaves_a_core(self):
@@ -152,7 +155,8 @@ class Crashes(Debugged):
         told = self.fail_seed(f"--run={TICKER} 1 80", "--faults=none")
         self.assertRegex(told, r"cut at 64 MiB, and lacks 1\d MiB; replay --core n1")
         self.assert_crashed(told, 1)
-        self.assertLessEqual((self.folder / self.run_folder / "cores/n1.core").stat().st_size, 64 << 20)
+        core = self.folder / self.run_folder / "cores/n1.core"
+        self.assertLessEqual(core.stat().st_size, 64 << 20)
         whole = self.plumbline("replay", self.run_folder, "--core=n1", code=VIOLATION)
         self.assertEqual(self.values(re.search("gdb .*", whole)[0], "ballast[(80 << 20) - 1]"),
                          ["98 'b'"])
@@ -177,19 +181,21 @@ class Exec(Debugged):
         self.assertEqual(stopped["trace_hash"], self.stop("--until=1s")["trace_hash"])
 
     def test_a_signal_shows_what_the_server_logs_and_how_the_run_ends(self):
-        self.toy('start() { echo $$ >$TMPDIR/pid; exec python3 -X faulthandler "$HERE/toy_server.py"; }')
+        self.toy(f"start() {{ echo $$ >$TMPDIR/pid; PYTHONFAULTHANDLER=1 exec {TOY}; }}")
         self.sim(*ALONE, "--faults=none")
-        self.assertRegex(self.replay_seed("--until=1s", "--exec", "n1", "kill -ABRT $(cat $TMPDIR/pid)"),
-                         r"(?s)stopped at.*n1 logged meanwhile:.*toy_server.py.*exit code 0.*"
+        told = self.replay_seed("--until=1s", "--exec", "n1", "kill -ABRT $(cat $TMPDIR/pid)")
+        self.assertRegex(told, r"(?s)stopped at.*n1 logged meanwhile:.*toy_server.py.*exit code 0.*"
                          "the run ended at 1.0.*n1 has ended")
 
     def test_a_command_that_does_not_end_is_reported(self):
-        self.sim("--run=echo 1 >$DATA/a; sleep 70; echo 2 >$DATA/a; sleep 9", "--faults=none", "--time=99")
+        self.sim("--run=echo 1 >$DATA/a; sleep 70; echo 2 >$DATA/a; sleep 9", "--faults=none",
+                 "--time=99")
         for until, told in (("1s", "1\nthe command did not end: it still ran after 60"),
                             ("71s", "2\nthe command did not end: its host went down at 79")):
             self.assertIn(told, self.replay_seed(f"--until={until}", "--exec", "n1",
                                                  "cat $DATA/a; sleep 999", code=INDETERMINATE))
-        self.assertIn("\\x1b[2J", self.replay_seed("--until=1s", "--exec", "n1", r"printf '\033[2J'"))
+        self.assertIn("\\x1b[2J",
+                      self.replay_seed("--until=1s", "--exec", "n1", r"printf '\033[2J'"))
 
 
 class Long(Debugged):
@@ -197,8 +203,9 @@ class Long(Debugged):
         self.build(f"go build -o ticker {HERE}/ticker.go")
         self.toy(f'start() {{ "$HERE/ticker" & echo $! >$TMPDIR/pid; exec {TOY}; }}')
         self.sim(*ALONE, "--faults=none")
-        stopped = self.stop("--until=1.25s", "--core=n1", "--exec", "n1", "kill -QUIT $(cat $TMPDIR/pid)")
-        command = self.core_of(".*/ticker", stopped)["gdb"].replace("gdb", "gdb -iex 'set auto-load off'", 1)
+        stopped = self.stop("--until=1.25s", "--core=n1",
+                            "--exec", "n1", "kill -QUIT $(cat $TMPDIR/pid)")
+        command = self.core_of(".*/ticker", stopped)["gdb"]
         self.assertEqual(self.values(command, "'main.ticks'"), ["12"])
         self.assertIn("runtime.futex", self.gdb(command, "thread apply all bt"))
         self.assertIn("main.main()", stopped["exec"]["log"])
@@ -212,8 +219,10 @@ class Long(Debugged):
     def test_postgres_has_a_core_for_each_process_and_answers_its_client(self):
         for name in ("postgres.sh", "postgres_client.py"):
             shutil.copy(support.ROOT / "examples/servers" / name, self.folder)
-        self.sim("--server=postgres.sh", "--workload=bank", "--nodes=1", "--time=2", "--faults=none")
-        stopped = self.stop("--until=3s", "--core=n1", "--exec", "n1", "psql -h $HOST -U postgres -Atc 'select 6 * 7'")
+        self.sim("--server=postgres.sh", "--workload=bank", "--nodes=1", "--time=2",
+                 "--faults=none")
+        stopped = self.stop("--until=3s", "--core=n1",
+                            "--exec", "n1", "psql -h $HOST -U postgres -Atc 'select 6 * 7'")
         self.assertEqual(stopped["exec"]["output"], "42\n")
         core = self.core_of("postgres: checkpointer", stopped)
         self.assertIn("CheckpointerMain", self.gdb(core["gdb"], "bt"))

@@ -158,7 +158,7 @@ class Habits(OneNode):
     def test_a_log_file_is_stderr(self):
         self.write("log = open('a.log', 'a'); print(6 * 7, file=log, flush=True); os.fsync(log)",
                    "==")
-        self.assertRegex(self.run_node(code=2), r"(?s)a.log go to stderr.*\n  42\n.*OSError")
+        self.assertRegex(self.run_node(code=2), r"(?s)\n  42\n.*OSError.*a.log go to stderr")
         self.assertFalse((self.folder / "a.log").exists())
 
     def test_the_options_of_maelstroms_guide_are_accepted(self):

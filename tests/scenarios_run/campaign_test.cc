@@ -66,7 +66,7 @@ TEST_F(CampaignTest, TheTimeLimitOfASecondRunIsReported) {
   scenario.recovery_timeouts = 1;  // too short for an election
   scenario.duration_ms = 2'000;
   scenario.quiet_ms = 1'000;
-  scenario.faults = {fault(1, FaultKind::kKillAll, milliseconds(500), seconds(1), {})};
+  scenario.faults = {fault(1, FaultKind::kKillAll, milliseconds(500), milliseconds(500), {})};
   CampaignOptions options{
       .systems = &systems, .suite = {scenario}, .count = 1, .out = folder_.string()};
   options.first_seed = 1;

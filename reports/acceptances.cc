@@ -42,6 +42,21 @@ void note_unmatched(const std::vector<Acceptance>& acceptances, SuiteSummary& su
   }
 }
 
+// A line from a version up to 0.5.0 stands for the failures that had its identity then.
+std::vector<Acceptance> with_present_identities(const std::vector<Acceptance>& given,
+                                                const SuiteSummary& summary) {
+  std::vector<Acceptance> lines;
+  for (const Acceptance& line : given) {
+    const std::size_t before = lines.size();
+    for (const TrackedFailure& failure : summary.tracked) {
+      if (failure.identity == line.identity || failure.former_identities.contains(line.identity))
+        lines.emplace_back(line).identity = failure.identity;
+    }
+    if (lines.size() == before) lines.push_back(line);
+  }
+  return lines;
+}
+
 }  // namespace
 
 checker::Result<std::vector<Acceptance>> parse_acceptances(std::string_view text,
@@ -67,8 +82,9 @@ checker::Result<std::vector<Acceptance>> parse_acceptances(std::string_view text
   return acceptances;
 }
 
-void accept_failures(const std::vector<Acceptance>& acceptances, const std::string& today,
+void accept_failures(const std::vector<Acceptance>& given, const std::string& today,
                      SuiteSummary& summary) {
+  const std::vector<Acceptance> acceptances = with_present_identities(given, summary);
   for (const Acceptance& line : acceptances) {
     std::string& until = summary.acceptances[line.identity];
     until = std::max(until, line.until);

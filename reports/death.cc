@@ -39,13 +39,13 @@ std::string death_text(const Death& death, const std::string& sentence) {
   return death.advice.empty() ? text : text + death.advice + "\n";
 }
 
-std::string death_html(const Death& death) {
+std::string death_html(const Death& death, bool has_stacks) {
   std::string html = "<p>The run ended " +
                      (death.node.empty() ? "outside the code of any node"
                                          : "in the code of <b>" + markup(death.node) + "</b>") +
                      ". Its history was not checked.</p>\n" + preformatted_box(death.message);
   if (!death.advice.empty()) html += "<p>" + markup(death.advice) + "</p>\n";
-  if (death.stack.empty()) return html + "<p>The process left no stack.</p>\n";
+  if (death.stack.empty()) return has_stacks ? html : html + "<p>The process left no stack.</p>\n";
   return html + "<h3>The stack, innermost call first</h3>\n" +
          preformatted_box(stack_lines(death, ""));
 }

@@ -21,6 +21,7 @@ std::optional<Death> death_in(const nlohmann::json& verdict);
 
 // For a terminal, after the sentence of the verdict.
 std::string death_text(const Death& death, const std::string& sentence);
-std::string death_html(const Death& death);
+// `has_stacks`: the page shows those of a program elsewhere.
+std::string death_html(const Death& death, bool has_stacks = false);
 
 }  // namespace plumbline::reports

@@ -71,6 +71,7 @@ std::string prose(const Cluster& cluster) {
   std::string text =
       fmt::format("{}\n{}; first seed {} of scenario {}\n", cluster.sentence,
                   counted(cluster.count, "seed"), seed_text(first.seed), first.scenario);
+  text += cluster.stacks;
   if (!cluster.identity.empty()) text += "identity: " + cluster.identity + "\n";
   if (cluster.is_new) text += fmt::format("compared with the baseline: {}\n", cluster.status());
   for (const Trait& trait : cluster.traits) text += "has " + trait.text() + "\n";

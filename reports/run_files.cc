@@ -123,6 +123,7 @@ void take_verdict(const Json& json, const std::string& file, RunFiles& run) {
     if (caution.is_string()) run.notes.push_back(caution.get<std::string>());
   }
   run.death = death_in(json);
+  run.stacks = text_in(json, "stacks");
   run.at_ns = nanoseconds_in(json, "at_ms");
   if (count_in(json, "at_event") != 0) run.at_event = count_in(json, "at_event");
   if (member(json, "reports").is_array()) take_reports(member(json, "reports"), file, run);

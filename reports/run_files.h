@@ -69,6 +69,7 @@ struct RunFiles {
   std::vector<LogLine> roles;  // each holds until the next of its node: "leader", "down"
   std::vector<std::pair<std::string, std::string>> setup;  // the script of a server, its variables
   std::string identity = {};
+  std::string stacks = {};         // of a program; lines of text
   std::vector<Stall> stalls = {};  // The first is the one that counts.
   std::string nodes = {};          // Of a liveness failure: a line about each, after its name.
   std::string check = {};          // The command that judges the history again, if it is known.

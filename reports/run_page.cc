@@ -22,6 +22,7 @@
 #include "reports/performance_figure.h"
 #include "reports/proof.h"
 #include "reports/row_budget.h"
+#include "reports/stacks.h"
 #include "reports/standstill.h"
 #include "reports/svg.h"
 #include "reports/text.h"
@@ -122,14 +123,14 @@ std::string losses_of_power(const Trace& trace) {
   Table table("What losses of power took from the disks", {{"time, s", true}, {"node"}, {"what"}});
   std::size_t count = 0;
   for (const TraceRecord& record : trace.records) {
-    if (trace.name_of(record) != "disk.bytes_lost" || ++count > kRowsMax) continue;
+    if (!is_loss(trace, record) || ++count > kRowsMax) continue;
     table.row({seconds_number(record.time_ns, 3), cell(trace.node_name(record.node)),
                cell(trace.text_of(record))});
   }
   if (count == 0) return "";
-  return std::move(table).finish() + (count > kRowsMax ? "<p>replay --grep bytes_lost prints all " +
-                                                             with_commas(count) + ".</p>\n"
-                                                       : "");
+  return std::move(table).finish() +
+         (count > kRowsMax ? "<p>replay --grep _lost prints all " + with_commas(count) + ".</p>\n"
+                           : "");
 }
 
 std::string what_went_wrong(const RunFiles& run, const Diagram& diagram) {
@@ -146,7 +147,7 @@ std::string what_went_wrong(const RunFiles& run, const Diagram& diagram) {
                  : cycle_figure(run.history, finding->cycle)) +
             argument_and_orders(run.history, *finding);
   } else if (run.death) {
-    html += death_html(*run.death);
+    html += death_html(*run.death, !run.stacks.empty());
   } else if (run.nodes.empty()) {
     html +=
         "<p>No client operations prove this violation. The diagram shows the run up to "
@@ -303,7 +304,7 @@ std::string run_page(const RunFiles& run, const PageOptions& options) {
   const Diagram diagram = diagram_of(run);
   std::string body = strip(run);
   for (const std::string& note : run.notes) body += banner(note);
-  body += svg_patterns() + standstill_section(run) + crash_section(run);
+  body += svg_patterns() + stack_section(run) + standstill_section(run) + crash_section(run);
   const std::string title =
       fmt::format("{} {} {} {}", look_of(run.verdict).word, run.property, run.scenario, run.seed);
   if (is_only_a_check(run)) {

@@ -15,6 +15,8 @@
 namespace plumbline::reports {
 namespace {
 
+constexpr std::size_t kStacksBytesMax = 10'000;
+
 constexpr std::size_t kOddLinesNamed = 5;
 
 bool comes_before(const SeedLine& a, const SeedLine& b) {
@@ -147,7 +149,7 @@ class Collector {
     Json told = json;
     told["property"] = "determinism";
     told["signature"] = "nondeterminism/conflicting-records";
-    told.erase("identity");
+    for (const char* const name : {"identity", "former_identity", "stacks"}) told.erase(name);
     told["sentence"] = fmt::format(
         "two records of seed {} of one build have the trace hashes {} "
         "and {}",
@@ -249,6 +251,8 @@ class Collector {
     const ClusterKey key{line.verdict, signature, text_in(json, "identity")};
     Cluster& cluster = clusters_[key];
     cluster.identity = text_in(json, "identity");
+    if (const std::string former = text_in(json, "former_identity"); !former.empty())
+      cluster.former_identities.insert(former);
     cluster.scenarios.insert(line.scenario);
     cluster.verdict = line.verdict;
     cluster.signature = signature;
@@ -258,6 +262,7 @@ class Collector {
     if (examples.empty() || comes_before(line, examples.front())) {
       cluster.property = text_in(json, "property");
       cluster.sentence = text_in(json, "sentence");
+      cluster.stacks = text_in(json, "stacks").substr(0, kStacksBytesMax);
     }
     examples.insert(std::upper_bound(examples.begin(), examples.end(), line, comes_before), line);
     if (examples.size() > kExamplesPerCluster) examples.pop_back();

@@ -92,6 +92,7 @@ std::string cluster_html(const Cluster& cluster, const std::string& status) {
                   look_of(cluster.verdict).name, verdict_badge(cluster.verdict),
                   markup(shortened(cluster.shape(), 200)), counted(cluster.count, "seed"),
                   status.empty() ? "" : ", ", status, markup(shortened(cluster.sentence, 700)));
+  if (!cluster.stacks.empty()) html += preformatted_box(cluster.stacks);
   if (!cluster.explained_run.empty()) {
     html += "<p><b>" + link_to(cluster.explained_run, "The shrunk run, with its chain of causes") +
             "</b></p>\n";

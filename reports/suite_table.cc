@@ -130,6 +130,8 @@ std::string cluster_lines(const SuiteSummary& summary, const Cluster& cluster, b
                   plain(cluster.first().scenario), status.empty() ? "" : "; ", status);
   if (!cluster.sentence.empty())
     out += "  " + plain(shortened(cluster.sentence, kTerminalSentenceMax)) + "\n";
+  for (const std::string_view line : lines_of(cluster.stacks))
+    out += "    " + plain(shortened(line, kTerminalSentenceMax)) + "\n";
   if (!cluster.identity.empty()) out += "  identity: " + plain(cluster.identity) + "\n";
   for (const Trait& trait : cluster.traits) out += "  has " + plain(trait.text()) + "\n";
   if (!cluster.frequent_faults.empty()) {

@@ -55,6 +55,9 @@ struct TrackedFailure {
   // Campaigns since it came back, with the one in which it did. 0 unless it is back.
   std::uint64_t campaigns_back = 0;
   std::string accepted_before_return = {};  // The last day in its line at that time.
+  // Under which a version up to 0.5.0 has known its seeds of this campaign.
+  std::set<std::string> former_identities = {};
+  std::string adopted = {};  // The one of those whose history it continues from this campaign on.
 
   // Derives the standing from that of the campaign before, the seeds of this one, and `retest`.
   void observe(const Share& rate, const Occasion& occasion);

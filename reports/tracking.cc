@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "reports/text.h"
 
@@ -44,6 +45,26 @@ std::set<std::string> adopt_identities(std::vector<TrackedFailure>& earlier,
   return undecided;
 }
 
+// Up to 0.5.0, the identity of a program's crash came from its log. Each group that would have had
+// such an identity continues its history.
+void adopt_former_identities(std::vector<TrackedFailure>& earlier, const SuiteSummary& summary) {
+  std::vector<TrackedFailure> adopted;
+  for (const Cluster& cluster : summary.clusters) {
+    if (std::ranges::count(earlier, cluster.key(), &TrackedFailure::identity) > 0) continue;
+    const auto old = std::ranges::find_if(earlier, [&](const TrackedFailure& failure) {
+      return cluster.former_identities.contains(failure.identity);
+    });
+    if (old == earlier.end()) continue;
+    TrackedFailure& heir = adopted.emplace_back(*old);
+    heir.adopted = std::exchange(heir.identity, cluster.key());
+  }
+  std::erase_if(earlier, [&](const TrackedFailure& failure) {
+    return std::ranges::count(summary.clusters, failure.identity, &Cluster::identity) == 0 &&
+           std::ranges::count(adopted, failure.identity, &TrackedFailure::adopted) > 0;
+  });
+  earlier.insert(earlier.end(), adopted.begin(), adopted.end());
+}
+
 std::uint64_t seeds_of_scenarios(const TrackedFailure& failure, const SuiteSummary& summary) {
   std::uint64_t seeds = 0;
   for (const auto& [name, counts] : summary.scenarios) {
@@ -78,6 +99,8 @@ std::map<std::string, std::uint64_t> add_clusters(const SuiteSummary& summary,
     failure.identity = cluster.key();
     // Its counts are those of the bug that was fixed.
     if (failure.standing >= Standing::kFixed) failure.saved_run.clear();
+    failure.former_identities.insert(cluster.former_identities.begin(),
+                                     cluster.former_identities.end());
     failure.signature = cluster.signature;
     failure.verdict = cluster.verdict;
     failure.sentence = shortened(cluster.sentence, kSentenceCharactersMax);
@@ -94,6 +117,7 @@ void track_failures(std::optional<std::vector<TrackedFailure>> earlier, const Re
   summary.has_memory = earlier.has_value();
   std::vector<TrackedFailure> before = std::move(earlier).value_or(std::vector<TrackedFailure>());
   const std::set<std::string> undecided = adopt_identities(before, summary);
+  adopt_former_identities(before, summary);
   std::map<std::string, TrackedFailure> all;
   for (TrackedFailure& failure : before) {
     if (failure.standing == Standing::kNew) failure.standing = Standing::kKnown;

@@ -1,5 +1,6 @@
 plumbline_room(plumbline_sim DEPS nodes_base nodes_trace nodes_world nodes_fiber network_model
   sim_preemption)
+add_subdirectory(frames)
 add_subdirectory(preemption)
 add_subdirectory(stack)
 add_subdirectory(symbols)

@@ -32,6 +32,8 @@ struct FileCall {
   bool allocates = false;
   // The write stands for all stores to a mapping of the file since it was last looked at.
   bool is_mapped = false;
+  // Its stack, if hosts::Options::names_callers: "append (log.c:12) < main (server.c:99)".
+  std::string caller = {};
 };
 
 // Makes one call of a start fail.

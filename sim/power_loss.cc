@@ -144,6 +144,29 @@ class DrawnChoices final : public CrashChoices {
   std::map<std::uint64_t, Blocks> written_;  // by Inode::id()
 };
 
+// `names` are those before the loss.
+void report_losses(Engine& engine, const Machine& machine, const Losses& losses,
+                   const Writers& writers, const Names& names) {
+  const auto tell = [&](const std::string& remark, const trace::Kind& kind, const std::string& path,
+                        std::uint64_t b = 0, std::uint64_t c = 0) {
+    engine.tell(machine.id, machine.incarnation, kind, engine.trace.name(path), b, c);
+    if (!remark.empty()) engine.trace.details()->remarks[engine.trace.total() - 1] = remark;
+  };
+  for (const std::string& path : losses.truncations)
+    tell(writers.describe_size(path), kTruncationLost, path);
+  for (const std::string& path : losses.attributes) tell("", kAttributesLost, path);
+  for (const auto& [path, from, to] : losses.bytes) {
+    const auto name = names.find(path);
+    const bool is_known = name != names.end() && !name->second.is_directory();
+    tell(is_known ? writers.describe_bytes(name->second.file->id(), from, to) : "", kBytesLost,
+         path, from, to - from);
+  }
+  for (const NameChange& change : losses.names) {
+    tell(writers.describe_name(change.number), kNameLost, change.removed,
+         engine.trace.name(change.added));
+  }
+}
+
 }  // namespace
 
 void lose_power(Engine& engine, Machine& machine) {
@@ -152,19 +175,13 @@ void lose_power(Engine& engine, Machine& machine) {
   machine.disk_lost_in = machine.incarnation;
   DrawnChoices choices(engine, machine);
   std::optional<CutDisk> cut = std::exchange(machine.cut_disk, {});
+  TraceDetails* const details = engine.trace.details();
+  const Writers writers = details ? std::exchange(details->writers[machine.id], {}) : Writers();
+  const Names names = details ? machine.disk.names() : Names();
   if (cut) machine.disk = std::move(cut->left);
   const Losses losses = cut ? cut->losses : lose_unsynced(machine.disk, choices);
   for (const auto& file : machine.disk.files()) choices.tear_blocks(*file);
-  const auto tell = [&](const trace::Kind& kind, const std::string& path, std::uint64_t b = 0,
-                        std::uint64_t c = 0) {
-    engine.tell(machine.id, machine.incarnation, kind, engine.trace.name(path), b, c);
-  };
-  for (const std::string& path : losses.truncations) tell(kTruncationLost, path);
-  for (const std::string& path : losses.attributes) tell(kAttributesLost, path);
-  for (const auto& [path, from, to] : losses.bytes) tell(kBytesLost, path, from, to - from);
-  for (const NameChange& change : losses.names) {
-    tell(kNameLost, change.removed, engine.trace.name(change.added));
-  }
+  report_losses(engine, machine, losses, writers, names);
 }
 
 void evict_by_chance(Engine& engine, Machine& machine) {

@@ -12,6 +12,7 @@
 #include "nodes/base/ledger_marks.h"
 #include "sim/mishaps.h"
 #include "sim/trace_texts.h"
+#include "sim/writers.h"
 
 namespace plumbline::sim {
 
@@ -54,6 +55,7 @@ struct TraceDetails {
   // If set, it adds to `texts` what the process has printed. It is called before each record and
   // log line, and with `next` before that node's code runs. Node 0 is the simulator.
   std::function<void(std::optional<NodeId> next)> collect_output;
+  std::map<NodeId, Writers> writers = {};  // for the remarks on what a loss of power takes
   std::vector<Handover> handovers = {};
   std::vector<Call> calls = {};
   std::map<std::uintptr_t, Call> open_calls = {};  // their order varies, and must not matter

@@ -19,6 +19,7 @@
 #include "real/harness/server/script_phases.h"
 #include "real/harness/server/script_run.h"
 #include "real/harness/text_log.h"
+#include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/workload/stalling_streams.h"
@@ -254,7 +255,8 @@ void ProcessCluster::follow_script() {
 
 void ProcessCluster::report_exit(NodeId node) {
   if (const auto exit = process(node).take_exit())
-    script_run_->note_exit(node, exit->end, exit->was_asked, exit->output);
+    script_run_->note_exit(node, exit->end, exit->was_asked, exit->output,
+                           programs::stacks_of_end({}, exit->output));
 }
 
 std::optional<std::string> ProcessCluster::mistake_at_start() {

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "nodes/base/hex.h"
+#include "reports/stacks.h"
 #include "reports/text.h"
 #include "reports/trace_reader.h"
 #include "scenarios/cli/commands.h"
@@ -168,6 +169,10 @@ std::string text_of_verdict(const scenarios::RunFile& file, const Replayed& repl
   }
   for (const std::string& caution : result.cautions) text += "note: " + caution + "\n";
   if (!result.last_output.empty()) text += "its last output:\n" + result.last_output;
+  text += result.brief_stacks;
+  if (replayed.trace && result.verdict != scenarios::RunVerdict::kPass &&
+      !file.scenario.has_crash_points())
+    text += reports::lost_writes_text(*replayed.trace);
   if (replayed.death) text += death_text(*replayed.death, result.sentence);
   if (!result.unused_overrides.empty()) {
     text += fmt::format(

@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "real/inputs/variables.h"
+#include "reports/stacks.h"
 #include "reports/text.h"
 #include "reports/why.h"
 #include "scenarios/cli/shrunk_run.h"
@@ -191,6 +192,12 @@ void FollowUp::add_results(reports::SuiteSummary& summary) const {
     }
     Result<RunFile> run = scenarios::load_run(folder / "run.json");
     if (!run || run->is_edited) continue;
+    // A crash point names its cause, and a shrunk run has fewer losses that do not matter.
+    if (run->scenario.has_server() && !run->scenario.has_crash_points()) {
+      const auto trace =
+          reports::read_trace(folder / (is_explained(folder) ? "shrunk" : "") / "trace.bin");
+      if (trace) cluster.stacks += reports::lost_writes_text(trace.value());
+    }
     run->replay.clear();
     for (reports::TrackedFailure& failure : summary.tracked) {
       if (failure.identity == cluster.key() && !can_prove_fix(failure.saved_run))

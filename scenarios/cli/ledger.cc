@@ -233,6 +233,29 @@ void insert_failure(LedgerFile& file, const Row& place, TrackedFailure failure) 
             std::to_string(failure.rates.back().whole)});
 }
 
+// Moves the rows of former identities to the failures that continue them.
+void move_histories(LedgerFile& file, const std::vector<TrackedFailure>& tracked) {
+  for (const TrackedFailure& heir : tracked) {
+    if (heir.adopted.empty()) continue;
+    file.run(
+        "INSERT OR IGNORE INTO failures SELECT ?, signature, verdict, sentence, scenarios, "
+        "saved_run"
+        " FROM failures WHERE identity = ?",
+        {heir.identity, heir.adopted});
+    file.run(
+        "INSERT OR IGNORE INTO results SELECT campaign, ?, retest, failed, seeds FROM results"
+        " WHERE identity = ?",
+        {heir.identity, heir.adopted});
+  }
+  for (const TrackedFailure& heir : tracked) {
+    if (heir.adopted.empty() ||
+        std::ranges::count(tracked, heir.adopted, &TrackedFailure::identity) > 0)
+      continue;
+    file.run("DELETE FROM results WHERE identity = ?", {heir.adopted});
+    file.run("DELETE FROM failures WHERE identity = ?", {heir.adopted});
+  }
+}
+
 void insert_campaign(LedgerFile& file, const std::string& key,
                      const reports::SuiteSummary& summary) {
   file.run(
@@ -243,6 +266,7 @@ void insert_campaign(LedgerFile& file, const std::string& key,
        summary.time.empty() ? summary.occasion.date : summary.time,
        reports::dumped(summary.acceptances)});
   const Row place = place_of(file, key, summary.time);
+  move_histories(file, summary.tracked);
   for (const TrackedFailure& failure : summary.tracked) insert_failure(file, place, failure);
 }
 

@@ -5,6 +5,7 @@
 
 #include "reports/text.h"
 #include "scenarios/nemesis/nemesis.h"
+#include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/programs/failures/failure.h"
 #include "scenarios/run/preflight.h"
 #include "sim/simulated_code.h"
@@ -119,6 +120,7 @@ void CommandCluster::fail_call() {
   work.failure = {static_cast<sim::CallFailure::Kind>(crash().failure.value_or(0)),
                   recorded.calls()[*crash().failing_call].number};
   work.limit = std::min(work.limit, (recorded.points().back().at - TrueTime{}) + kRetriesMax);
+  work.may_last = true;
   log_ = std::make_shared<crash::CallLog>();
   work.before_call = [this](const sim::FileCall& call, const sim::Simulation&,
                             std::uint64_t printed) {
@@ -188,8 +190,9 @@ void CommandCluster::revise_verdict(RunResult& result) const {
 }
 
 void CommandCluster::judge_test(RunResult& result) const {
-  const programs::Stopped stopped =
+  programs::Stopped stopped =
       last_->end ? programs::Stopped{"exit", last_->end->text()} : *last_->stopped;
+  stopped.stacks = last_->stacks;
   programs::judge_failure(programs::failure_of("the command", stopped, last_->log), result);
   result.failed_node = scenarios::name_of(kHostNode);
 }
@@ -198,17 +201,25 @@ void CommandCluster::judge_check(RunResult& result) const {
   const crash::Finding found = explain();
   crash_json_ = found.json;
   const programs::Failure failure{
-      RunVerdict::kViolation, crash().fails_calls ? "error-handling" : "crash-consistency",
+      RunVerdict::kViolation,
+      crash().fails_calls ? "error-handling" : "crash-consistency",
       "the check fails " + found.sentence + " The check ends with " + last_->ending() +
           last_lines_in_one(last_->log),
-      scenarios::name_of(kHostNode), programs::last_lines_of(last_->log)};
+      scenarios::name_of(kHostNode),
+      programs::last_lines_of(last_->log),
+      last_->end ? programs::stacks_of_end(last_->stacks, last_->log) : last_->stacks};
   programs::judge_failure(failure, result);
   result.cause = found.cause;
+  programs::show_callers(found.callers, result);
 }
 
 crash::Finding CommandCluster::explain() const {
   const std::string& folder = command_->hosts().folder;
   if (crash().failing_call) {
+    // Up to that call, the work is the recorded one.
+    crash::CallLog& recorded = *command_->calls_of_work();
+    recorded.name_callers(*crash().failing_call + 1);
+    log_->set_caller(*crash().failing_call, recorded.calls()[*crash().failing_call].caller);
     return crash::explain_failed_call(
         *log_, *crash().failing_call,
         static_cast<sim::CallFailure::Kind>(crash().failure.value_or(0)), afterwards_, folder);
@@ -217,6 +228,7 @@ crash::Finding CommandCluster::explain() const {
     return !command_->run(command_->check(disk, *log_, at)).has_succeeded();
   };
   const std::size_t point = crash().points.back().calls;
+  log_->name_callers(point);
   return crash::explain_power_loss(*log_, point,
                                    crash::find_cause(*log_, point, *crashed_, is_wrong),
                                    /*is_recovery=*/crash().points.size() > 1, folder);

@@ -83,6 +83,7 @@ std::unique_ptr<Node> CommandHost::boot(World& world) {
   launch.on_remark = [this](const std::string& text) {
     outcome_.remarks.add("the " + errand_.name, text);
   };
+  launch.on_crash = [this](const frames::Stack& stack) { outcome_.stacks = {stack}; };
   if (errand_.printed) {
     launch.command.back().insert(0, "exec <\"$PRINTED\"; ");
     launch.environment.push_back("PRINTED=" + harness::host_tmpdir(kHostNode) + kPrintedFile);
@@ -144,6 +145,8 @@ void CommandHost::finish(std::optional<programs::Stopped> stopped) {
     const sim::DiskState& disk = simulation_.disk(kHostNode);
     if (std::ranges::any_of(disk.files(), &sim::Inode::has_lost))
       outcome_.cached_disk = std::make_shared<sim::DiskState>(copy_with_cache(disk));
+    if (outcome_.stopped && outcome_.stopped->kind == "hang" && !errand_.may_last && hosts_)
+      outcome_.stacks = (*hosts_)->take_stacks(kHostNode);
     simulation_.kill(kHostNode);  // which reports the last changes of mappings
     process_.reset();
     unfinished_line_.clear();
@@ -158,6 +161,7 @@ void CommandHost::finish(std::optional<programs::Stopped> stopped) {
 Outcome run_errand(sim::Options simulated, hosts::Options options, Errand errand,
                    real::Inputs* inputs) {
   sim::Simulation simulation(std::move(simulated));
+  options.names_callers = errand.names_callers;
   CommandHost host(simulation, std::move(options), errand.before_call != nullptr);
   simulation.add_node(kHostNode, "n1", [&](World& world) { return host.boot(world); });
   std::optional<Outcome> outcome;

@@ -29,6 +29,8 @@ struct Errand {
   std::optional<sim::CallFailure> failure = {};
   // With the bytes that it has printed. False ends the errand.
   std::function<bool(const sim::FileCall&, const sim::Simulation&, std::uint64_t)> before_call = {};
+  bool may_last = false;       // its limit is no failure, so no stacks are taken there
+  bool names_callers = false;  // see hosts::Options; only for run_errand()
 };
 
 struct Outcome {
@@ -42,6 +44,7 @@ struct Outcome {
   std::shared_ptr<const sim::DiskState> disk;  // as a kill has left it
   // Only if pages of a failed sync are in the cache: the same disk, with those pages.
   std::shared_ptr<const sim::DiskState> cached_disk;
+  frames::Stacks stacks;  // of its crash, or of all threads if it has not ended
 
   bool has_succeeded() const { return end && !end->by_signal && end->code == 0; }
   // "exit code 1", "a hang: ..."

@@ -6,6 +6,7 @@
 
 #include "nodes/base/hash.h"
 #include "real/inputs/variables.h"
+#include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/programs/failures/failure.h"
 #include "scenarios/programs/settle.h"
 #include "scenarios/run/sim_run.h"
@@ -39,6 +40,7 @@ Error PreparedCommand::refuse(Errand errand, const std::string& what, const Outc
   // The shell does not find the interpreter of such a script.
   if (outcome.log.find('\r') != std::string::npos || does_not_start(outcome))
     text += "\nif a script has Windows line ends, convert it with dos2unix";
+  text += programs::paragraph_of(outcome.stacks);
   const std::string output = programs::last_lines_of(outcome.log);
   if (!output.empty()) text += "\nits last output:\n" + output.substr(0, output.size() - 1);
   return {Errc::kInvalid, text + outcome.remarks.lines()};
@@ -116,6 +118,7 @@ Status PreparedCommand::run_setup() {
 
 Outcome PreparedCommand::record(Errand errand, crash::CallLog& log,
                                 std::optional<std::uint64_t> acks, real::Inputs* inputs) const {
+  errand.names_callers = log.wants_callers();
   errand.before_call = [&](const sim::FileCall& call, const sim::Simulation& simulation,
                            std::uint64_t printed) {
     return log.note_call(call, simulation.disk(kHostNode), simulation.now(),
@@ -180,6 +183,7 @@ Status PreparedCommand::run_preflight() {
   }
   Errand trial = work();
   trial.limit = std::min(trial.limit, kTrialOfTest);
+  trial.may_last = true;
   const Outcome outcome = run(trial, &inputs_);
   const bool starts = outcome.end ? !does_not_start(outcome) : outcome.stopped->kind == "hang";
   return starts ? Status() : refuse(trial, "the command does not start", outcome, "");

@@ -45,6 +45,8 @@ bool CallLog::note_call(const sim::FileCall& call, const sim::DiskState& disk, T
   if (is_crash_point(call)) {
     note_point(disk, {at, acks, disk.last_change()});
     if (!repeated_) calls_.push_back(call);
+    if (wants_callers_ && *repeated_ <= calls_.size() && calls_[*repeated_ - 1].path == call.path)
+      calls_[*repeated_ - 1].caller = call.caller;
   }
   return !repeated_ || !wanted_.empty();
 }
@@ -83,6 +85,15 @@ std::shared_ptr<const sim::DiskState> CallLog::disk_at(std::size_t point,
     run_(*this);
   }
   return disks_.contains(point) ? disks_.at(point) : nullptr;
+}
+
+void CallLog::name_callers(std::size_t count) {
+  if (count == 0 || count > calls_.size() || !run_) return;
+  wanted_ = {count - 1};
+  repeated_ = 0;
+  wants_callers_ = true;
+  run_(*this);
+  wants_callers_ = false;
 }
 
 CrashedDisk crash_copy(const sim::DiskState& disk, sim::CrashCase lost) {

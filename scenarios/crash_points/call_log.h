@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "nodes/base/time.h"
@@ -55,6 +56,13 @@ class CallLog {
   // caller will ask for soon.
   std::shared_ptr<const sim::DiskState> disk_at(std::size_t point,
                                                 const std::vector<std::size_t>& next = {});
+  // Runs again, so that the first `count` calls have their FileCall::caller. Meanwhile, `run` finds
+  // that the log wants them.
+  void name_callers(std::size_t count);
+  bool wants_callers() const { return wants_callers_; }
+  void set_caller(std::size_t index, const std::string& caller) {
+    calls_.at(index).caller = caller;
+  }
 
  private:
   void note_point(const sim::DiskState& disk, Point point);
@@ -68,6 +76,7 @@ class CallLog {
   std::uint64_t largest_disk_ = 1;
   std::optional<std::size_t> repeated_;  // points so far, in a further run
   std::set<std::size_t> wanted_;         // of that run
+  bool wants_callers_ = false;
 };
 
 // What one loss of power leaves.

@@ -72,6 +72,13 @@ class Words {
         call_before(index, point));
   }
 
+  std::string stack(std::size_t index) const {
+    std::string frames = log_.calls()[index].caller;
+    for (std::size_t at = 0; (at = frames.find(" < ", at)) != std::string::npos;)
+      frames.replace(at, 3, "\n  ");
+    return frames.empty() ? "" : call(index) + " comes from\n  " + frames + "\n";
+  }
+
   // The calls near `point`, and those near the blamed ones.
   std::string json(std::size_t point, const std::set<std::size_t>& blamed, const char* blame,
                    bool lost_power) const {
@@ -184,6 +191,7 @@ Finding explain_power_loss(const CallLog& log, std::size_t point, const Cause& c
   if (cause.lost_write)
     found.sentence += words.lost_write(*cause.lost_write, point, cause.lost_bytes);
   if (cause.lost_change) found.sentence += words.lost_change(*cause.lost_change, point);
+  for (const std::size_t one : blamed) found.callers += words.stack(one);
   found.json = words.json(point, blamed, cause.unsafe_since ? "not atomic" : "lost", true);
   return found;
 }
@@ -197,7 +205,7 @@ Finding explain_failed_call(const CallLog& log, std::size_t index, sim::CallFail
                       describe_failure(failure),
                       reports::counted(log.calls().size() - index - 1, "further call"),
                       describe(afterwards)),
-          words.json(log.calls().size(), {index}, "failed", lost_power)};
+          words.json(log.calls().size(), {index}, "failed", lost_power), words.stack(index)};
 }
 
 }  // namespace plumbline::crash

@@ -11,9 +11,10 @@ namespace plumbline::crash {
 inline constexpr const char* kCrashFile = "crash.json";
 
 struct Finding {
-  std::string cause;     // for the identity: the same for all disks with this mistake
-  std::string sentence;  // continues "the check fails "
-  std::string json;      // for kCrashFile; see reports/FORMAT.md
+  std::string cause;         // for the identity: the same for all disks with this mistake
+  std::string sentence;      // continues "the check fails "
+  std::string json;          // for kCrashFile; see reports/FORMAT.md
+  std::string callers = {};  // lines with the stack of each blamed call that has one
 };
 
 // `is_recovery`: the log is that of a recovery from an earlier loss of power.

@@ -19,7 +19,11 @@ constexpr std::uint32_t kCrashCasesMax = 10'000;
 // A file from before 0.4.0 has no identity, but only its verdict and property.
 bool has_failure_of(const RunOutcome& outcome, const RunFile& run) {
   if (!outcome.failed()) return false;
-  if (!run.identity.empty()) return identity_of(run.scenario, outcome.kind) == run.identity;
+  if (!run.identity.empty()) {
+    return identity_of(run.scenario, outcome.kind) == run.identity ||
+           identity_of(run.scenario, outcome.former_kind) == run.identity;
+  }
+  if (outcome.former_kind.starts_with(kind_of_death(run.verdict, run.property) + "/")) return true;
   return kind_of_death(outcome.verdict, outcome.property) ==
          kind_of_death(run.verdict, run.property);
 }

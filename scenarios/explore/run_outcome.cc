@@ -19,6 +19,7 @@ std::string answer_with(const RunOutcome& outcome) {
   return dump_json_lossy(nlohmann::json({{"verdict", outcome.verdict},
                                          {"property", outcome.property},
                                          {"kind", outcome.kind},
+                                         {"former_kind", outcome.former_kind},
                                          {"hash", outcome.trace_hash},
                                          {"at_ns", outcome.at.ns},
                                          {"events", outcome.events},
@@ -33,6 +34,7 @@ std::string answer_with(const RunResult& result, const SimCluster& cluster) {
   RunOutcome outcome{name_of(result.verdict), result.property, hex16(result.trace_hash),
                      at - TrueTime{}, result.events};
   outcome.kind = kind_of_failure(result);
+  outcome.former_kind = former_kind_of_failure(result);
   outcome.logs = result.logs;
   for (const ClientSlot& slot : cluster.clients())
     outcome.operations_max =
@@ -95,7 +97,8 @@ RunOutcome outcome_of(const JobEnd& end) {
             meetings_in(answer),
             answer.value("kind", ""),
             answer.value("operations_max", std::int64_t{0}),
-            answer.value("logs", decltype(RunOutcome::logs)())};
+            answer.value("logs", decltype(RunOutcome::logs)()),
+            answer.value("former_kind", "")};
   }
   if (end.how == JobEnd::How::kFinished || end.is_fault_of_machine()) return {};
   const Diagnosis found = diagnose(end);

@@ -31,6 +31,7 @@ struct RunOutcome {
   std::string kind = {};                           // its identity without the system
   std::int64_t operations_max = 0;                 // that one client has come to; 0: unknown
   std::map<std::string, std::uint64_t> logs = {};  // see RunResult
+  std::string former_kind = {};                    // see former_kind_of_failure()
 
   bool failed() const;
   // Whether it breaks the same property. All liveness failures share one, so their causes count.

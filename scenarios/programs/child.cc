@@ -167,6 +167,11 @@ Step Child::step(std::string_view line) {
   return step;
 }
 
+frames::Stacks Child::take_stacks() {
+  if (!is_supervised_ || !is_between_steps_) return {};
+  return step("{\"stacks\":true}\n").stopped.value_or(Stopped()).stacks;
+}
+
 void Child::transfer(std::string_view& unsent, Step& step) {
   const ssize_t written = unsent.empty() ? 0 : ::write(input_[1], unsent.data(), unsent.size());
   if (written > 0) unsent.remove_prefix(static_cast<std::size_t>(written));
@@ -215,8 +220,8 @@ std::optional<Stopped> Child::find_exit() const {
   // The kernel and its helpers send these signals when memory runs out.
   if (end.si_code == CLD_KILLED &&
       (end.si_status == SIGKILL || (is_supervised_ && end.si_status == SIGTERM))) {
-    const auto [kind, text] = supervisor::killed_from_outside(end.si_status);
-    return Stopped{kind, text};
+    const supervisor::Stopped killed = supervisor::killed_from_outside(end.si_status);
+    return Stopped{killed.kind, killed.text};
   }
   const char* const cause =
       end.si_code == CLD_EXITED ? "exited with status " : "was killed by signal ";

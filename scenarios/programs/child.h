@@ -49,6 +49,8 @@ class Child {
   Step step(std::string_view line);
   // Call it if the first line orders core files.
   void take_cores() { takes_cores_ = true; }
+  // Of all threads, if the program is supervised. It ends the program.
+  frames::Stacks take_stacks();
   pid_t id() const { return id_; }
 
  private:

@@ -5,6 +5,7 @@
 
 #include "nodes/base/hash.h"
 #include "scenarios/programs/checks.h"
+#include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/programs/fingerprint.h"
 #include "scenarios/programs/latencies.h"
 #include "scenarios/programs/program_node.h"
@@ -154,6 +155,13 @@ void ProgramCluster::revise_verdict(scenarios::RunResult& result) const {
   if (failure_) judge_failure(*failure_, result);
   refused_write_.revise_verdict(result);
   remarks_.add_to(result);
+  if (!needs_stacks(result)) return;
+  frames::Stacks stacks;
+  for (const NodeId node : nodes()) {
+    if (program_at(node) != nullptr && is_under_suspicion(node, nodes(), result))
+      add_stacks_of(simulation().name(node), program_at(node)->take_stacks(), stacks);
+  }
+  show_stacks(stacks, result);
 }
 
 std::map<std::string, std::string> ProgramCluster::further_files() const {

@@ -26,6 +26,8 @@ class ProgramNode final : public Node {
   // The rest of a sentence, if the node has not answered its setup, or has sent nothing since.
   std::optional<std::string> describe_silence() const;
   void write_cores();
+  // After the run, because it ends the program.
+  frames::Stacks take_stacks() const { return child_.take_stacks(); }
 
  private:
   void note_cores(const Step& step);
@@ -44,7 +46,7 @@ class ProgramNode final : public Node {
   World& world_;
   ProgramCluster& cluster_;
   const sim::Boot boot_ = sim::OperatingSystem::of(world_).boot();
-  Child child_;
+  mutable Child child_;
   std::deque<Message> setup_;  // the first one awaits its answer
   std::vector<std::string> early_requests_;
   fiber::Channel<Message> disk_requests_;

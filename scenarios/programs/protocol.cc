@@ -75,6 +75,25 @@ std::vector<sim::Preemption> preemptions_in(const Json& json) {
   return all;
 }
 
+std::string text_at(const Json& row, std::size_t index) {
+  return row[index].is_string() ? decode_percent_leniently(row[index].get<std::string>()) : "";
+}
+
+// Likewise.
+frames::Stacks stacks_in(const Json& json) {
+  frames::Stacks all;
+  for (const Json& one : member(json, "stacks")) {
+    if (!one.is_array() || one.size() != 5) continue;
+    all.push_back({text_at(one, 0), text_at(one, 1), {}, text_at(one, 2), one[3] == true});
+    for (const Json& row : one[4]) {
+      if (!row.is_array() || row.size() != 4) continue;
+      all.back().frames.push_back(
+          {text_at(row, 0), text_at(row, 1), text_at(row, 2), row[3] == true});
+    }
+  }
+  return all;
+}
+
 std::optional<Done> done_of(const Json& json) {
   Done done{.wake_ns = integer_of(member(json, "wake_ns")),
             .role = label_of(text_in(json, "role")),
@@ -118,7 +137,7 @@ Result<Line> parse_line(std::string_view text) {
     return Line(message_of(std::move(*json)));
   if (json->contains("stopped"))
     return Line(Stopped{text_in(*json, "stopped"), text_in(*json, "text"), inputs_in(*json),
-                        text_in(*json, "strace"), preemptions_in(*json)});
+                        text_in(*json, "strace"), preemptions_in(*json), stacks_in(*json)});
   if (member(*json, "done") != true)
     return refuse("an incomplete message", "give it the strings src and dest, and the object body");
   if (std::optional<Done> done = done_of(*json)) return Line(std::move(*done));

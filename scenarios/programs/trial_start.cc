@@ -10,6 +10,7 @@
 #include "scenarios/programs/child.h"
 #include "scenarios/programs/command.h"
 #include "scenarios/programs/failure.h"
+#include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/programs/failures/remarks.h"
 #include "scenarios/programs/fingerprint.h"
 #include "scenarios/programs/named_variables.h"
@@ -24,7 +25,8 @@ constexpr Duration kFirstMessageWithin = seconds(10);
 constexpr Duration kTrialWallTime = seconds(1'700'000'000);
 
 Error trial_error(const Stopped& stopped, const std::string& log, const Remarks& remarks) {
-  std::string text = failure_of("the node", stopped, log).sentence;
+  const Failure failure = failure_of("the node", stopped, log);
+  std::string text = failure.sentence + paragraph_of(failure.stacks);
   const std::string output = last_lines_of(log);
   if (!output.empty()) text += "\nits last output:\n" + output.substr(0, output.size() - 1);
   return {Errc::kInvalid, text + remarks.lines()};
@@ -48,8 +50,10 @@ Status await_first_message(Child& child, const scenarios::Scenario& scenario,
     now = std::max(now + (is_timed(*scenario.program) ? microseconds(50) : milliseconds(1)).ns,
                    step.done.wake_ns.value_or(INT64_MAX));
     if (now > (seconds(1) + kFirstMessageWithin).ns)
-      return trial_error({"protocol", "does not answer init; " + explain_silence(step.done)}, log,
-                         remarks);
+      return trial_error({.kind = "protocol",
+                          .text = "does not answer init; " + explain_silence(step.done),
+                          .stacks = child.take_stacks()},
+                         log, remarks);
   }
 }
 

@@ -77,6 +77,12 @@ std::string kind_of_failure(const RunResult& result) {
   return cause.empty() ? kind : kind + "/" + cause;
 }
 
+std::string former_kind_of_failure(const RunResult& result) {
+  if (result.former_property.empty()) return {};
+  return kind_of_failure(
+      {.verdict = result.verdict, .property = result.former_property, .cause = result.cause});
+}
+
 // Of "assertion failed: x at nodes/log/log.cc:82", the folder and the line change with edits.
 std::string kind_of_death(std::string_view verdict, std::string_view property) {
   std::string name(property);

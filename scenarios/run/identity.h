@@ -11,7 +11,9 @@ namespace plumbline::scenarios {
 
 // All but the system. Empty unless the run has failed.
 std::string kind_of_failure(const RunResult& result);
-// The same for a run whose process died. `property` is that of its Diagnosis.
+// As up to 0.5.0. Empty if that is the same.
+std::string former_kind_of_failure(const RunResult& result);
+// The kind for a run whose process died. `property` is that of its Diagnosis.
 std::string kind_of_death(std::string_view verdict, std::string_view property);
 
 // Empty if the kind is.

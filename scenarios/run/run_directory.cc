@@ -181,6 +181,7 @@ std::string verdict_json(const RunResult& result, const RunFile& run) {
   if (!result.nodes.empty()) verdict["nodes"] = result.nodes;
   if (!result.last_output.empty())
     verdict["death"] = {{"node", result.failed_node}, {"message", result.last_output}};
+  if (!result.stacks.empty()) verdict["stacks"] = result.stacks;
   verdict["faults"] = Json::array();
   for (const FaultPeriod& period : result.fault_periods) {
     verdict["faults"].push_back(fault_json(period, run.scenario, result.ended));
@@ -270,6 +271,9 @@ std::string to_json(const ResultLine& line) {
   json["signature"] = signature_of(result);
   if (const std::string kind = kind_of_failure(result); !kind.empty())
     json["identity"] = identity_of(line.request.scenario, kind);
+  if (const std::string kind = former_kind_of_failure(result); !kind.empty())
+    json["former_identity"] = identity_of(line.request.scenario, kind);
+  if (!result.brief_stacks.empty()) json["stacks"] = result.brief_stacks;
   json["trace_hash"] = result.is_interrupted ? "" : hex16(result.trace_hash);
   json["events"] = result.events;
   add_counts(json, result);

@@ -100,6 +100,11 @@ struct RunResult {
   std::map<std::string, std::vector<Duration>> latencies = {};  // by function
   std::string failed_node = {};
   std::string last_output = {};  // of that node
+  // Of a crash, or of stuck nodes: all, and the few lines for a terminal. Both are plain text.
+  std::string stacks = {};
+  std::string brief_stacks = {};
+  // What the property of this crash was up to 0.5.0, when it came from the log. Empty if the same.
+  std::string former_property = {};
   // "due" and "sent" of those that the rate asks for; "final" of the ending.
   std::map<std::string, std::uint64_t> requests = {};
   bool is_interrupted = false;                       // no replay has its trace hash

@@ -102,9 +102,9 @@ std::unique_ptr<Node> HostCommands::boot(
 
 hosts::Host& HostCommands::host(NodeId node) const { return *booted_.at(node)->host; }
 
-std::unique_ptr<harness::Command> HostCommands::launch(NodeId host,
-                                                       const harness::ChildOptions& options,
-                                                       Lines lines, std::function<void()> on_end) {
+std::unique_ptr<harness::Command> HostCommands::launch(
+    NodeId host, const harness::ChildOptions& options, Lines lines, std::function<void()> on_end,
+    std::function<void(const frames::Stack&)> on_crash) {
   auto command = std::make_unique<HostCommand>();
   if (!booted_.contains(host)) {
     PLUMB_ASSERT(lines == Lines::kLogged, "a node exchanges lines only with its own commands");
@@ -116,7 +116,8 @@ std::unique_ptr<harness::Command> HostCommands::launch(NodeId host,
       .environment = options.environment,
       .name = options.output,
       .on_log = std::bind_front(&HostCommands::add_output, this, host, options.output),
-      .on_end = std::move(on_end)};
+      .on_end = std::move(on_end),
+      .on_crash = std::move(on_crash)};
   if (take_remark_) launch.on_remark = std::bind_front(take_remark_, host);
   if (host.value < scenarios::SimCluster::kFirstClient)
     launch.environment.push_back("TMPDIR=" + harness::host_tmpdir(host));

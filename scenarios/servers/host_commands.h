@@ -34,7 +34,8 @@ class HostCommands final : public harness::Commands {
 
   // `on_end` is not called if the command ends with its host.
   std::unique_ptr<harness::Command> launch(NodeId host, const harness::ChildOptions& options,
-                                           Lines lines, std::function<void()> on_end = {});
+                                           Lines lines, std::function<void()> on_end = {},
+                                           std::function<void(const frames::Stack&)> on_crash = {});
   std::unique_ptr<harness::Command> start(std::optional<NodeId> host, harness::ChildOptions options,
                                           Lines lines) override {
     return launch(host.value_or(kScriptNode), options, lines);

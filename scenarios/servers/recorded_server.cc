@@ -88,6 +88,7 @@ std::optional<crash::Finding> RecordedServer::explain(CrashRun::Points points) {
     return !scenarios::kind_of_failure(run(trial)).empty();
   };
   const crash::Cause cause = crash::find_cause(*before.log, last.calls, *crashed, is_wrong);
+  before.log->name_callers(last.calls);
   return crash::explain_power_loss(*before.log, last.calls, cause, /*is_recovery=*/!points.empty(),
                                    server_->hosts.folder);
 }

@@ -1,5 +1,6 @@
 #include "scenarios/servers/server_cluster.h"
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "real/harness/server/own_workload.h"
 #include "real/harness/server/script_verdict.h"
 #include "real/harness/server/server_system.h"
+#include "scenarios/programs/failures/crash_report.h"
 #include "sim/trace_details.h"
 #include "sim/vitals.h"
 
@@ -50,10 +52,25 @@ void ServerCluster::fail(programs::Failure failure) {
   simulation().abort_run(failure_->property);
 }
 
+// Only a second run has a complete trace, so seeds pay nothing.
+bool ServerCluster::names_callers() const {
+  if (crash_run_ && crash_run_->log != nullptr) return crash_run_->log->wants_callers();
+  const auto loses_power = [](const Fault& fault) {
+    using enum FaultKind;
+    return fault.kind == kPowerLoss || fault.kind == kPowerLossAll || fault.kind == kZoneOutage ||
+           fault.kind == kCrashAtCall;
+  };
+  return simulation().trace().details() != nullptr &&
+         (crash_run_ || std::ranges::any_of(scenario().faults, loses_power));
+}
+
 Status ServerCluster::open_hosts() {
   hosts::Options options = server_->hosts;
+  options.names_callers = names_callers();
   options.on_stop = [this](NodeId host, const std::string& kind, const std::string& text) {
-    fail(programs::failure_of(simulation().name(host), {kind, text}, ""));
+    const programs::Stopped stopped{
+        .kind = kind, .text = text, .stacks = commands_->hosts().take_stacks(host)};
+    fail(programs::failure_of(simulation().name(host), stopped, ""));
   };
   options.on_write = [this](NodeId host, const std::string& path) { note_write(host, path); };
   options.on_clock_read = [this](NodeId host, bool is_wall_clock) {
@@ -130,12 +147,15 @@ std::unique_ptr<Node> ServerCluster::make_node(World& world) {
   state.started = now();
   state.has_ended = false;
   state.on_orderly_end = {};
+  state.crash.clear();
+  state.log_begins = log_of(node).size();
   begin_counting(node);
   harness::ChildOptions command =
       server_->command(node, std::string(harness::kSetUp) + harness::kStart);
   command.environment = script_->variables_of(node);
-  state.server = commands_->launch(node, command, harness::Commands::Lines::kLogged,
-                                   [this, node] { server_ended(node); });
+  state.server = commands_->launch(
+      node, command, harness::Commands::Lines::kLogged, [this, node] { server_ended(node); },
+      [&state](const frames::Stack& stack) { state.crash = {stack}; });
   return host;
 }
 
@@ -178,14 +198,22 @@ void ServerCluster::wind_down(NodeId node, UniqueFunction<void()> done) {
   state.server->signal(SIGTERM);
 }
 
+std::string_view ServerCluster::log_of(NodeId node) const {
+  const auto log = commands_->logs().find(server_->command(node, "").output);
+  return log == commands_->logs().end() ? std::string_view() : log->second;
+}
+
 void ServerCluster::server_ended(NodeId node) {
   NodeState& state = nodes_state_.at(node);
   const harness::ProcessEnd end = *state.server->ended();
   simulation().tell(kServerEnded, simulation().trace().name(scenarios::name_of(node)),
                     simulation().trace().name(end.text()));
-  const auto log = commands_->logs().find(server_->command(node, "").output);
+  const std::string_view log = log_of(node);
+  // A log that has grown too long has lost its beginning.
+  const std::string_view own_log =
+      log.substr(state.log_begins <= log.size() ? state.log_begins : 0);
   const bool was_asked = static_cast<bool>(state.on_orderly_end);
-  run_->note_exit(node, end, was_asked, log == commands_->logs().end() ? "" : log->second);
+  run_->note_exit(node, end, was_asked, log, programs::stacks_of_end(state.crash, own_log));
   if (run_->failure()) simulation().abort_run(run_->failure()->property);
   if (was_asked) return std::exchange(state.on_orderly_end, {})();
   state.has_ended = true;

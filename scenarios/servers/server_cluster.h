@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "real/asio/loop.h"
@@ -130,6 +131,8 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
     std::unique_ptr<harness::Command> server;
     TrueTime started;
     bool has_ended = false;                 // by itself
+    frames::Stacks crash;                   // that has ended it
+    std::size_t log_begins = 0;             // the output of this start
     UniqueFunction<void()> on_orderly_end;  // if it was asked to end
     std::uint64_t truncations = 0;
     harness::ExtraLogs logs;
@@ -164,6 +167,8 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   bool may_start(NodeId node) const override { return script_->is_in_service(node); }
   void wind_down(NodeId node, UniqueFunction<void()> done) override;
   void server_ended(NodeId node);
+  std::string_view log_of(NodeId node) const;
+  bool names_callers() const;
 
   void insert_prepared_disks();
   sim::Area area_of(scenarios::Structure /*where*/) const override { return {"data/"}; }
@@ -190,6 +195,8 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
 
   void judge(scenarios::RunResult& result) const;
   void judge_by_script(scenarios::RunResult& result) const;
+  // After the run, because it may end their programs.
+  frames::Stacks take_stacks(const scenarios::RunResult& result) const;
 
   const std::shared_ptr<const PreparedServer> server_;
   programs::Remarks remarks_;

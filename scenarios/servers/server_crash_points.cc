@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/servers/server_cluster.h"
@@ -88,6 +89,8 @@ void ServerCluster::judge_crash_point(scenarios::RunResult& result) const {
   result.property = "crash-consistency";
   result.sentence = "the server fails " + found->sentence + " The symptom: " + result.sentence;
   result.cause = found->cause;
+  result.former_property.clear();
+  programs::show_callers(found->callers, result);
 }
 
 }  // namespace plumbline::servers

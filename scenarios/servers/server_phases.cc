@@ -31,8 +31,11 @@ Status ServerCluster::run_preflight() {
   simulation().run_until(has_passed);
   nemesis_ = nullptr;
   if (has_passed()) return {};
-  const std::string text = failure() ? harness::explain_early_failure(*failure(), kLogFolder)
-                                     : "the start of the servers was cut short";
+  std::optional<programs::Failure> failed = failure();
+  if (failed && failed->verdict == scenarios::RunVerdict::kLiveness)
+    failed->stacks = take_stacks({});
+  const std::string text = failed ? harness::explain_early_failure(*failed, kLogFolder)
+                                  : "the start of the servers was cut short";
   return Error{Errc::kInvalid, text + remarks_.lines()};
 }
 

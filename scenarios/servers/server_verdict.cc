@@ -4,6 +4,7 @@
 
 #include "real/inputs/inputs.h"
 #include "scenarios/explore/temporary_folder.h"
+#include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/servers/server_cluster.h"
 #include "sim/simulated_code.h"
 
@@ -56,6 +57,22 @@ void ServerCluster::judge_by_script(RunResult& result) const {
                                                              : result.events;
 }
 
+// A failure of the start names no node.
+frames::Stacks ServerCluster::take_stacks(const RunResult& result) const {
+  const auto is_late = [&](NodeId node) {
+    return result.stalls.empty() && simulation().is_up(node) && !script_->is_ready(node);
+  };
+  frames::Stacks stacks;
+  for (const NodeId node : nodes()) {
+    const bool is_suspect = std::ranges::any_of(nodes(), is_late)
+                                ? is_late(node)
+                                : programs::is_under_suspicion(node, nodes(), result);
+    if (!is_suspect) continue;
+    programs::add_stacks_of(simulation().name(node), commands_->hosts().take_stacks(node), stacks);
+  }
+  return stacks;
+}
+
 void ServerCluster::judge(RunResult& result) const {
   if (failure_ || !has_script_clients()) {
     if (failure()) judge_failure(*failure(), result);
@@ -68,6 +85,9 @@ void ServerCluster::judge(RunResult& result) const {
     programs::replace_verdict(result, RunVerdict::kIndeterminate, "vacuous",
                               "the run reached the limit of events; shorten it");
   }
+  // The search for the cause of a crash point makes many runs, and reads only their verdicts.
+  if (programs::needs_stacks(result) && (!crash_run_ || crash_run_->explain))
+    programs::show_stacks(take_stacks(result), result);
   if (crash_run_) judge_crash_point(result);
 }
 

@@ -136,7 +136,9 @@ void Commands::take(const process_note::Ended& ended) {
   Command* const command = find(ended.command);
   if (command == nullptr) return;
   command->end(ended.status);
-  if (const auto launch = command->launch(); launch->on_end) launch->on_end();
+  const auto launch = command->launch();
+  if (launch->on_crash && !ended.crash.empty()) launch->on_crash(ended.crash.front());
+  if (launch->on_end) launch->on_end();
 }
 
 }  // namespace plumbline::hosts

@@ -15,7 +15,9 @@
 #include "nodes/fiber/fiber.h"
 #include "sim/disk_records.h"
 #include "sim/file_system.h"
+#include "sim/frames/frames.h"
 #include "sim/hosts/file_contents.h"
+#include "sim/trace_details.h"
 
 namespace plumbline::hosts {
 namespace {
@@ -34,10 +36,11 @@ class FilePart final : public Part {
     if (!link.is_server()) return;
     const Options& options = link.options;
     const NodeId self = link.world.self;
-    if (options.before_file_call) disk_.observe(std::bind_front(options.before_file_call, self));
+    if (options.before_file_call) disk_.observe(std::bind_front(&FilePart::announce, this));
     file_note::Mount mount{combine(link.simulation.random().seed(), self.value),
                            options.has_unread_damage && options.has_unread_damage(self),
                            options.before_file_call != nullptr};
+    mount.reports_callers = options.names_callers;
     if (const auto failure =
             options.planned_failure ? options.planned_failure(self) : std::nullopt) {
       if (failure->is_of_write()) mount.failing_write = failure->number;
@@ -111,6 +114,46 @@ class FilePart final : public Part {
     return {is_known ? found->second : sim::Name{}, target.path};
   }
 
+  // A sync takes effect in a later event.
+  void announce(sim::FileCall call) {
+    using enum sim::FileCall::Kind;
+    const bool is_sync = call.kind == kSync || call.kind == kSyncFolder || call.kind == kSyncAll;
+    if (link_.options.names_callers && !call.is_mapped)
+      call.caller = is_sync ? sync_callers_[call.path] : caller_;
+    link_.options.before_file_call(link_.world.self, call);
+  }
+
+  // Null unless the run keeps them.
+  sim::Writers* writers() const {
+    sim::TraceDetails* const details = link_.simulation.trace().details();
+    const bool is_wanted = details != nullptr && link_.options.names_callers;
+    return is_wanted ? &details->writers[link_.world.self] : nullptr;
+  }
+
+  // These two follow the change.
+  void note_bytes(const sim::Name& name, std::uint64_t from, std::uint64_t to) const {
+    if (sim::Writers* const all = writers())
+      all->note_bytes(name.file->id(), from, to, "by " + caller_);
+  }
+  void note_name() const {
+    if (sim::Writers* const all = writers(); all && !disk_.state().pending_names().empty())
+      all->note_name(disk_.state().pending_names().back().number, "by " + caller_);
+  }
+
+  // `change` sets the size of the file.
+  template <class Change>
+  void change_size(std::uint64_t id, const Change& change) {
+    const auto& [name, path] = files_.at(id);
+    const std::uint64_t before = name.file->size();
+    change(name, path);
+    note_bytes(name, before, name.file->size());
+    if (sim::Writers* const all = writers()) all->note_size(path, "by " + caller_);
+  }
+
+  void on(const file_note::Caller& note) {
+    caller_ = note.frames.empty() ? "the kernel" : frames::chain_text(note.frames);
+  }
+
   void report_write(const std::string& path) const {
     if (link_.options.on_write) link_.options.on_write(link_.world.self, path);
   }
@@ -124,6 +167,7 @@ class FilePart final : public Part {
     const sim::Name name = note.is_of_machine
                                ? disk_.adopt(path, id != 0 ? &note.bytes : nullptr, attributes)
                                : disk_.create(path, /*is_directory=*/id == 0, attributes);
+    if (!note.is_of_machine && !path.empty()) note_name();
     if (id == 0) return;
     files_[id] = {name, path.empty() ? "(a file without a name)" : path};
     if (note.is_of_machine) return;
@@ -136,13 +180,19 @@ class FilePart final : public Part {
     adopt_directories(sim::DiskState::parent_of(note.path));
     File& file = files_.at(note.id);
     disk_.link(file.path = note.path, file.name);
+    note_name();
   }
 
-  void on(const file_note::Remove& note) { disk_.remove(note.path); }
+  void on(const file_note::Remove& note) {
+    if (!disk_.state().names().contains(note.path)) return;
+    disk_.remove(note.path);
+    note_name();
+  }
 
   void on(const file_note::Rename& note) {
     adopt_directories(sim::DiskState::parent_of(note.to));
     disk_.rename(note.from, note.to, note.is_exchange);
+    note_name();
     const auto follow = [](std::string& path, const std::string& from, const std::string& to) {
       const bool moves = path.starts_with(from) && (path == from || path[from.size()] == '/');
       if (moves) path.replace(0, from.size(), to);
@@ -160,6 +210,7 @@ class FilePart final : public Part {
     const auto& [name, path] = files_.at(note.id);
     report_write(path);
     disk_.write(name, path, note.offset, note.bytes);
+    note_bytes(name, note.offset, note.offset + note.bytes.size());
   }
 
   void on(const file_note::MappedPage& note) {
@@ -169,26 +220,32 @@ class FilePart final : public Part {
       if (!std::exchange(has_announced_stores_, true)) disk_.announce_stores(name, path);
       report_write(path);
       disk_.write(name, path, piece.offset, piece.bytes, /*is_mapped=*/true);
+      if (sim::Writers* const all = writers())
+        all->note_bytes(name.file->id(), piece.offset, piece.offset + piece.bytes.size(),
+                        "through a mapping");
     }
   }
 
   void on(const file_note::Resize& note) {
-    disk_.resize(files_.at(note.id).name, files_.at(note.id).path, note.size);
+    change_size(note.id, [&](auto& name, auto& path) { disk_.resize(name, path, note.size); });
   }
 
   void on(const file_note::Allocate& note) {
-    disk_.allocate(files_.at(note.id).name, files_.at(note.id).path, note.size_min);
+    change_size(note.id,
+                [&](auto& name, auto& path) { disk_.allocate(name, path, note.size_min); });
   }
 
   void on(const file_note::Punch& note) {
     disk_.punch(files_.at(note.id).name, files_.at(note.id).path, note.range.from, note.range.to);
+    note_bytes(files_.at(note.id).name, note.range.from, note.range.to);
   }
 
   void on(const file_note::ReplaceEnd& note) {
     sim::FileSystem::Pieces pieces;
     for (const auto& [offset, bytes] : note.pieces) pieces.emplace_back(offset, bytes);
-    const auto& [name, path] = files_.at(note.id);
-    disk_.replace_end(name, path, note.offset, note.size, pieces);
+    change_size(note.id, [&](auto& name, auto& path) {
+      disk_.replace_end(name, path, note.offset, note.size, pieces);
+    });
   }
 
   void on(const file_note::SetAttributes& note) {
@@ -247,6 +304,7 @@ class FilePart final : public Part {
     const sim::FileSystem::Scope scope{note.scope.is_data_only,
                                        static_cast<std::uint64_t>(note.scope.from),
                                        static_cast<std::uint64_t>(note.scope.to)};
+    if (link_.options.names_callers) sync_callers_[file_of(note.file).path] = caller_;
     serve(note.request, [this, scope, file = file_of(note.file)](Yield& yield) {
       reach_moment(yield, "before-sync", file.path);
       const Status status = disk_.sync(yield, file.name, file.path, scope);
@@ -256,6 +314,7 @@ class FilePart final : public Part {
   }
 
   void on(const file_note::SyncAll& note) {
+    sync_callers_[""] = caller_;
     serve(note.request, [this](Yield& yield) {
       reach_moment(yield, "before-sync", "");
       disk_.sync_all(yield);
@@ -297,7 +356,9 @@ class FilePart final : public Part {
 
   Link& link_;
   sim::FileSystem disk_;
-  std::map<std::uint64_t, File> files_;  // by the id in notes
+  std::map<std::uint64_t, File> files_;              // by the id in notes
+  std::string caller_;                               // of the present note
+  std::map<std::string, std::string> sync_callers_;  // by path
   bool has_announced_stores_ = false;
   bool has_timer_ = false;
   file_note::Condition condition_{.capacity = -1};  // as last sent

@@ -42,6 +42,7 @@ struct Run : Hosts, std::enable_shared_from_this<Run> {
   }
   std::map<std::string, std::uint64_t> inputs() override { return hash_inputs(machine_files); }
   std::map<std::string, std::uint64_t> outputs() const override { return output_hashes; }
+  frames::Stacks take_stacks(NodeId host) override;
 
   sim::Simulation& simulation;
   Options options;
@@ -51,6 +52,7 @@ struct Run : Hosts, std::enable_shared_from_this<Run> {
   std::map<NodeId, std::string> roots;
   std::set<std::string> machine_files;
   std::map<std::string, std::uint64_t> output_hashes;
+  std::map<NodeId, frames::Stacks> stacks_of_hang;
 };
 
 class SteppedHost : public Host {
@@ -91,6 +93,15 @@ class SteppedHost : public Host {
     }
   }
 
+  frames::Stacks take_stacks() {
+    if (!has_started_ || stacks_) return stacks_.value_or(frames::Stacks());
+    stacks_.emplace();
+    for (const Note& note : exchange({ToSupervisor::encode(process_note::TakeStacks{})})) {
+      if (ToSimulator::holds<process_note::AllStacks>(note)) take(note);
+    }
+    return *stacks_;
+  }
+
  private:
   void send(Note note) {
     if (unsent_.empty()) step_at(world_.clock.now());
@@ -101,6 +112,7 @@ class SteppedHost : public Host {
     if (timer_) world_.tasks.cancel_timer(*timer_);
     timer_ = world_.tasks.call_at(when, [this] {
       timer_.reset();
+      if (stacks_) return;
       for (const auto& [topic, part] : parts_) part->before_step();
       if (timer_) world_.tasks.cancel_timer(*std::exchange(timer_, {}));
       if (auto order = sim::OperatingSystem::of(world_).take_preemption_order()) {
@@ -153,7 +165,9 @@ class SteppedHost : public Host {
   void on(const sim::Preemption& preemption) {
     sim::OperatingSystem::of(world_).note_preemption(preemption);
   }
+  void on(const process_note::AllStacks& all) { stacks_ = all.stacks; }
   void on(const Stopped& stopped) {
+    run_->stacks_of_hang[world_.self] = stopped.stacks;
     if (run_->options.on_stop) run_->options.on_stop(world_.self, stopped.kind, stopped.text);
   }
   void on(const process_note::Done& done) {
@@ -175,6 +189,7 @@ class SteppedHost : public Host {
   std::vector<Note> unsent_;
   std::optional<TimerId> timer_;
   bool has_started_ = false;
+  std::optional<frames::Stacks> stacks_;  // once they were taken
   Instant next_trace_;
   Link link_;
   Commands commands_{link_, run_->output_hashes};
@@ -183,6 +198,11 @@ class SteppedHost : public Host {
 
 std::unique_ptr<Host> Run::boot(World& world) {
   return std::make_unique<SteppedHost>(shared_from_this(), world);
+}
+
+frames::Stacks Run::take_stacks(NodeId host) {
+  if (has_stopped || !running.contains(host)) return stacks_of_hang[host];
+  return static_cast<SteppedHost*>(running.at(host))->take_stacks();
 }
 
 }  // namespace

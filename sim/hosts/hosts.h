@@ -12,6 +12,7 @@
 #include "nodes/world/world.h"
 #include "real/inputs/folder_view.h"
 #include "sim/file_call.h"
+#include "sim/frames/frames.h"
 #include "sim/supervisor/core_notes.h"
 #include "sim/world.h"
 
@@ -27,6 +28,8 @@ struct Launch {
   std::function<void(std::string_view)> on_output = {};
   std::function<void(std::string_view)> on_log = {};
   std::function<void()> on_end = {};
+  // Before `on_end`, if a crash of one of its processes has ended it.
+  std::function<void(const frames::Stack&)> on_crash = {};
   // The supervisor has refused a call, for example. Without this, the text goes to the log.
   std::function<void(const std::string&)> on_remark = {};
 };
@@ -78,6 +81,9 @@ struct Options {
   std::function<std::optional<sim::CallFailure>(NodeId server)> planned_failure = {};
   programs::supervisor::CoreOrder cores = {};
   std::function<void(NodeId server, const programs::supervisor::CoreFile&)> on_core = {};
+  // Takes the stack of each change of a server's disk, which is slow, but changes nothing in the
+  // run. It goes to FileCall::caller, and to TraceDetails::writers.
+  bool names_callers = false;
   bool runs_to_an_end = false;  // a test program, and not a server
 };
 
@@ -96,6 +102,9 @@ class Hosts {
   virtual std::map<std::string, std::uint64_t> inputs() = 0;
   // A hash of all that the commands have printed, for each Launch::name.
   virtual std::map<std::string, std::uint64_t> outputs() const = 0;
+  // Of all threads of a host, or of the hang that has stopped the run. This may end its programs
+  // unnoticed, so the host makes no further step.
+  virtual frames::Stacks take_stacks(NodeId host) = 0;
 };
 
 }  // namespace plumbline::hosts

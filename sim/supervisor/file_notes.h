@@ -2,8 +2,10 @@
 
 #include <cstdint>
 #include <string>
+#include <type_traits>
 #include <vector>
 
+#include "sim/frames/frames.h"
 #include "sim/supervisor/note_encoding.h"
 
 // The notes of Note::Topic::kFiles. Paths are those of the simulated disk.
@@ -124,6 +126,10 @@ struct WriteFailed {
   std::int64_t offset;
   std::int64_t size;
 };
+// Only with Mount::reports_callers: the stack of the call that the next note reports.
+struct Caller {
+  std::vector<frames::Frame> frames;
+};
 // To a file that no loss of power reaches.
 struct StrayWrite {
   std::string absolute_path;
@@ -156,10 +162,17 @@ struct Evict {
   std::uint64_t request = 0;
 };
 
-using ToSimulator =
-    Vocabulary<Note::Topic::kFiles, Create, Link, Remove, Rename, Forget, Write, MappedPage, Resize,
-               Allocate, Punch, ReplaceEnd, SetAttributes, Touch, SpaceUsed, NoSpace, Read,
-               ReadFailed, WriteFailed, StrayWrite, Sync, SyncAll, SyncServers, Wait, Evict>;
+using ToSimulator = Vocabulary<Note::Topic::kFiles, Create, Link, Remove, Rename, Forget, Write,
+                               MappedPage, Resize, Allocate, Punch, ReplaceEnd, SetAttributes,
+                               Touch, SpaceUsed, NoSpace, Read, ReadFailed, WriteFailed, Caller,
+                               StrayWrite, Sync, SyncAll, SyncServers, Wait, Evict>;
+
+template <class FileNote, class... Kinds>
+inline constexpr bool kIsAnyOf = (std::is_same_v<FileNote, Kinds> || ...);
+template <class FileNote>
+inline constexpr bool kHasCaller =
+    kIsAnyOf<FileNote, Create, Link, Remove, Rename, Write, Resize, Allocate, Punch, ReplaceEnd,
+             SetAttributes, NoSpace, WriteFailed, Sync, SyncAll>;
 
 // ---- To the supervisor
 
@@ -171,6 +184,7 @@ struct Mount {
   // See sim::CallFailure.
   std::int64_t failing_write = -1;
   bool fails_for_space = false;
+  bool reports_callers = false;
 };
 struct Restore {
   std::uint64_t id;  // 0 for a directory

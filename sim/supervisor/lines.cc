@@ -62,6 +62,21 @@ std::string preemptions_member(const std::vector<sim::Preemption>& preemptions) 
   return list.empty() ? "" : R"(,"preempted":[)" + list + "]";
 }
 
+// [[thread, state, cause, is_suspect, [[function, source, place, is_of_runtime]...]]...]
+std::string stacks_member(const frames::Stacks& stacks) {
+  std::string list;
+  for (const frames::Stack& stack : stacks) {
+    std::string rows;
+    for (const frames::Frame& frame : stack.frames) {
+      rows += fmt::format("{}[{},{},{},{}]", rows.empty() ? "" : ",", quote_path(frame.function),
+                          quote_path(frame.source), quote_path(frame.place), frame.is_of_runtime);
+    }
+    list += fmt::format("{}[{},{},{},{},[{}]]", list.empty() ? "" : ",", quote_path(stack.thread),
+                        quote_path(stack.state), quote_path(stack.cause), stack.is_suspect, rows);
+  }
+  return list.empty() ? "" : R"(,"stacks":[)" + list + "]";
+}
+
 // [seed, steps per second, spared id...]
 sim::PreemptionOrder parse_order(std::string_view list) {
   std::vector<std::uint64_t> numbers;
@@ -132,6 +147,8 @@ Step parse_step(std::string_view line) {
       step.is_timed = value == "true";
     } else if (name == R"("strace")") {
       step.is_straced = value == "true";
+    } else if (name == R"("stacks")") {
+      step.wants_stacks = value == "true";
     } else if (name == R"("preempt")") {
       step.preemption = parse_order(value);
     } else if (name == R"("cores")") {
@@ -163,9 +180,9 @@ std::string done_line(std::optional<std::int64_t> wake_ns, std::string_view unfi
 
 std::string stopped_line(const Stopped& stopped, const std::vector<std::string>& inputs,
                          std::string_view calls, const std::vector<sim::Preemption>& preemptions) {
-  return fmt::format(
-             R"({{"stopped":"{}","text":{}{}}})", stopped.kind, quote_json(stopped.text),
-             inputs_member(inputs) + calls_member(calls) + preemptions_member(preemptions)) +
+  return fmt::format(R"({{"stopped":"{}","text":{}{}}})", stopped.kind, quote_json(stopped.text),
+                     inputs_member(inputs) + calls_member(calls) + preemptions_member(preemptions) +
+                         stacks_member(stopped.stacks)) +
          "\n";
 }
 

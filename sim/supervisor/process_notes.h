@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "real/inputs/folder_view.h"
+#include "sim/frames/frames.h"
 #include "sim/preemption/preemption.h"
 #include "sim/supervisor/core_notes.h"
 #include "sim/supervisor/lines.h"
@@ -37,6 +38,8 @@ struct Start {
 struct ShutDown {};
 // Follows BeginStep alone. No thread runs, and the clocks are ignored.
 struct WriteCores {};
+// Alone in its step, which only ShutDown may follow. The answer is AllStacks.
+struct TakeStacks {};
 // The host was paused, as if by SIGSTOP and SIGCONT to all its processes.
 struct Resumed {};
 struct Launch {
@@ -64,8 +67,8 @@ struct Drop {
 };
 
 using ToSupervisor =
-    Vocabulary<Note::Topic::kProcesses, Open, BeginStep, Start, ShutDown, WriteCores, Resumed,
-               Launch, Input, CloseInput, Signal, Drop, sim::PreemptionOrder>;
+    Vocabulary<Note::Topic::kProcesses, Open, BeginStep, Start, ShutDown, WriteCores, TakeStacks,
+               Resumed, Launch, Input, CloseInput, Signal, Drop, sim::PreemptionOrder>;
 
 // Where the simulator finds the host's files.
 struct Root {
@@ -90,7 +93,11 @@ struct InputRead {
 };
 struct Ended {
   std::uint64_t command;
-  int status;  // as waitpid gives it
+  int status;                 // as waitpid gives it
+  frames::Stacks crash = {};  // at most one
+};
+struct AllStacks {
+  frames::Stacks stacks;
 };
 // A program has used this path; see traced/inputs.h.
 struct MachineFile {
@@ -107,7 +114,8 @@ struct Done {
   bool has_read_wall_clock = false;
 };
 
-using ToSimulator = Vocabulary<Note::Topic::kProcesses, Root, Output, Log, Remark, InputRead, Ended,
-                               MachineFile, SystemCalls, CoreFile, Done, Stopped, sim::Preemption>;
+using ToSimulator =
+    Vocabulary<Note::Topic::kProcesses, Root, Output, Log, Remark, InputRead, Ended, MachineFile,
+               SystemCalls, CoreFile, AllStacks, Done, Stopped, sim::Preemption>;
 
 }  // namespace plumbline::programs::supervisor::process_note

@@ -84,6 +84,12 @@ bool Scheduler::is_waiting(ThreadId id) const {
       waiters_, [&](const Waiter& waiter) { return waiter.id == id && !waiter.is_nap; });
 }
 
+std::optional<Event> Scheduler::wait_of(ThreadId id) const {
+  const auto waiter = std::ranges::find(waiters_, id, &Waiter::id);
+  if (waiter == waiters_.end() || waiter->is_nap) return std::nullopt;
+  return waiter->event;
+}
+
 std::optional<Event> Scheduler::endless_wait_of(ThreadId id) const {
   const auto waiter = std::ranges::find(waiters_, id, &Waiter::id);
   if (waiter == waiters_.end() || waiter->deadline) return std::nullopt;

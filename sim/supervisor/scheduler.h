@@ -88,6 +88,8 @@ class Scheduler {
   std::size_t thread_count() const { return threads_.size(); }
   // False during a nap or a hold, which the thread has not asked for.
   bool is_waiting(ThreadId id) const;
+  // What the thread waits for, unless it is ready, naps or is held.
+  std::optional<Event> wait_of(ThreadId id) const;
   // What the thread waits for, if it has no deadline.
   std::optional<Event> endless_wait_of(ThreadId id) const;
   void check_invariants() const;

@@ -11,6 +11,7 @@
 #include "sim/supervisor/traced/core_dumper.h"
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/program.h"
+#include "sim/supervisor/traced/stacks.h"
 #endif
 
 namespace plumbline::programs {
@@ -31,6 +32,7 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
       return program.strace ? program.strace->take_lines(has_stopped) : "";
     };
     for (; step; step = read_step(buffer)) {
+      if (step->wants_stacks) throw Stopped{"stacks", "", stacks_of_program(program)};
       try {
         step->writes_cores ? cores.dump_all(program) : program.run(*step);
         write_all(STDOUT_FILENO, core_lines(cores.take_written()));

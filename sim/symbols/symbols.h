@@ -2,8 +2,14 @@
 
 #include <sys/types.h>
 
+#include <array>
 #include <cstdint>
+#include <map>
 #include <string>
+#include <utility>
+#include <vector>
+
+#include "sim/frames/frames.h"
 
 struct Dwfl;
 
@@ -21,19 +27,43 @@ struct Place {
   std::string text() const;
 };
 
-// Names places in the code of other processes. It keeps the symbols that it has read for as long as
-// the processes in question map the same files.
+// Of x86-64, by their numbers in DWARF. The last one is the instruction pointer.
+using Registers = std::array<std::uint64_t, 17>;
+
+// Where a function on a stack goes on.
+struct Resumption {
+  std::uint64_t address = 0;
+  bool follows_call = false;  // otherwise the thread has stopped here, or has got a signal
+};
+
+// Names places in the code of other processes, and unwinds their stacks. It keeps the symbols that
+// it has read for as long as the processes in question map the same files.
+//
+// REQUIRES of all functions: the thread is stopped, and this process may trace it.
 class Symbols {
  public:
   Symbols() = default;
   Symbols(const Symbols&) = delete;
   ~Symbols();
 
-  // REQUIRES: the thread is stopped, and this process may trace it.
   Place place_of(pid_t thread, std::uint64_t address);
+  // The innermost function is first. The list ends where the stack cannot be read.
+  std::vector<Resumption> unwind(pid_t thread, const Registers& registers);
+  // With a frame for each inlined function. REQUIRES: the last call of unwind() has returned them.
+  std::vector<frames::Frame> frames_of(const std::vector<Resumption>& stack);
 
  private:
+  friend struct Unwinding;
+
+  void read_modules(pid_t thread);
+  Place place_of(std::uint64_t address) const;
+  std::vector<frames::Frame> frames_at(const Resumption& resumption) const;
+
   Dwfl* session_ = nullptr;
+  // For the callbacks of the library, during unwind().
+  pid_t thread_ = 0;
+  Registers registers_{};
+  std::map<std::pair<std::string, std::uint64_t>, std::vector<frames::Frame>> known_frames_;
 };
 
 }  // namespace plumbline::symbols

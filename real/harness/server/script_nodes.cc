@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <csignal>
+#include <utility>
 
 #include "real/harness/server/script_phases.h"
 #include "real/harness/server/script_run.h"
+#include "scenarios/programs/failures/crash_report.h"
 
 namespace plumbline::harness {
 namespace {
@@ -75,13 +77,14 @@ void ScriptRun::note_restart(NodeId node) {
   state.restarts_at.reset();
 }
 
-void ScriptRun::note_exit(NodeId node, ProcessEnd end, bool was_asked, std::string_view log) {
+void ScriptRun::note_exit(NodeId node, ProcessEnd end, bool was_asked, std::string_view log,
+                          frames::Stacks stacks) {
   // On SIGTERM, etcd dies of the signal, a JVM exits with 143, and NATS with 1.
   if (was_asked && (!end.by_signal || end.code == SIGTERM)) return;
-  std::string last;
-  programs::append_log(last, log);
   programs::Failure failure =
-      programs::failure_of(scenarios::name_of(node), {"exit", end.text()}, last);
+      programs::failure_of(scenarios::name_of(node), {"exit", end.text()}, log);
+  failure.stacks.clear();  // the log may have those of an earlier start
+  programs::add_stacks_of(failure.node, std::move(stacks), failure.stacks);
   NodeState& state = nodes_.at(node);
   state.exit = failure.sentence;
   const bool has_cause = (state.had_disk_errors && !is_accident(end, log)) || state.mistake ||

@@ -8,6 +8,7 @@
 #include "nodes/base/for_terminal.h"
 #include "real/harness/server/client_protocol.h"
 #include "real/harness/server/script_run.h"
+#include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/spec/fault_kinds.h"
 
@@ -152,6 +153,7 @@ std::string explain_early_failure(const programs::Failure& failure, const std::s
   std::string text = failure.sentence;
   if (failure.verdict == scenarios::RunVerdict::kCrash)
     text += "; its log is " + folder + "/" + failure.node + ".log";
+  text += programs::paragraph_of(failure.stacks);
   if (!failure.last_output.empty()) text += "\nits last output:\n" + failure.last_output;
   return text.substr(0, text.find_last_not_of('\n') + 1);
 }

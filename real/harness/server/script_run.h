@@ -80,8 +80,10 @@ class ScriptRun {
   bool may_start(NodeId node) const;
   // Before each start but the first.
   void note_restart(NodeId node);
-  // The server has ended, but not by a kill. `was_asked`: after SIGTERM. `log` is its output.
-  void note_exit(NodeId node, ProcessEnd end, bool was_asked, std::string_view log);
+  // The server has ended, but not by a kill. `was_asked`: after SIGTERM. `log` is its output, and
+  // `stacks` are those of programs::stacks_of_end().
+  void note_exit(NodeId node, ProcessEnd end, bool was_asked, std::string_view log,
+                 frames::Stacks stacks);
   void note_disk_fault(NodeId node, const scenarios::DiskFault& fault);
   // A call of the node has failed with EIO.
   void note_io_error(NodeId node);

@@ -1,1 +1,1 @@
-plumbline_room(scenarios_failures DEPS scenarios_run plumbline_reports)
+plumbline_room(scenarios_failures DEPS scenarios_run plumbline_reports sim_frames)

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "reports/text.h"
+#include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/run/identity.h"
 #include "sim/supervisor/lines.h"
 
@@ -13,7 +14,12 @@ namespace {
 
 constexpr std::ptrdiff_t kLastLinesMax = 60;
 constexpr std::size_t kShownLineMax = 400;  // the supervisor's advice fits, with a long path
-constexpr std::size_t kKeptLogBytes = 8 << 10;
+constexpr std::size_t kTellingBytes = 8 << 10;
+constexpr std::size_t kKeptLogBytes = 256 << 10;
+
+std::string_view telling_part(std::string_view log) {
+  return log.substr(log.size() - std::min(log.size(), kTellingBytes));
+}
 
 bool names_error(std::string_view line) {
   if (line[0] == ' ' || line[0] == '\t') return false;  // a frame of a stack
@@ -40,10 +46,13 @@ Failure failure_of(const std::string& node, const Stopped& stopped, std::string_
   using scenarios::RunVerdict;
   const std::string text = reports::plain(reports::shortened(stopped.text, 1'000));
   if (stopped.kind == "protocol")
-    return {RunVerdict::kViolation, "protocol", node + " " + text, node};
+    return {RunVerdict::kViolation, "protocol", node + " " + text, node, "", stopped.stacks};
   Failure failure{RunVerdict::kCrash, "hang", node + " hangs: " + text, node, last_lines_of(log)};
-  if (stopped.kind == "exit") {
-    const std::string cause = telling_line(log);
+  const bool has_ended = stopped.kind == "exit";
+  add_stacks_of(node, has_ended ? stacks_of_end(stopped.stacks, log) : stopped.stacks,
+                failure.stacks);
+  if (has_ended) {
+    const std::string cause = telling_line(telling_part(log));
     failure.property = "exit " + scenarios::gist_of(cause);
     failure.sentence = node + " has ended (" + text + "): " + cause;
   } else if (stopped.kind == "killed") {
@@ -62,7 +71,7 @@ void replace_verdict(scenarios::RunResult& result, scenarios::RunVerdict verdict
   result.property = property;
   result.sentence = std::move(sentence);
   result.stalls.clear();
-  result.stuck = result.nodes = result.cause = "";
+  result.stuck = result.nodes = result.cause = result.former_property = "";
 }
 
 // A campaign runs a seed with the verdict infrastructure again. The share of successes might still
@@ -90,16 +99,18 @@ void judge_failure(const Failure& failure, scenarios::RunResult& result) {
   result.failed_node = failure.node;
   result.last_output = failure.last_output;
   if (failure.verdict == scenarios::RunVerdict::kCrash) result.cause = "node";
+  show_stacks(failure.stacks, result);
+  identify_exit(failure.stacks, result);
 }
 
 void append_log(std::string& log, std::string_view text) {
   log += text;
-  log.erase(0, log.size() - std::min(log.size(), kKeptLogBytes));
+  if (log.size() > 2 * kKeptLogBytes) log.erase(0, log.size() - kKeptLogBytes);
 }
 
 std::string last_lines_of(std::string_view log) {
   std::string text;
-  std::vector<std::string_view> lines = reports::lines_of(log);
+  std::vector<std::string_view> lines = reports::lines_of(telling_part(log));
   lines.erase(lines.begin(), lines.end() - std::min(std::ssize(lines), kLastLinesMax));
   for (const std::string_view line : lines) {
     std::string spaced(line);

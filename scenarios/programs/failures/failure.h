@@ -5,19 +5,22 @@
 
 #include "scenarios/programs/failures/stopped.h"
 #include "scenarios/run/run_result.h"
+#include "sim/frames/frames.h"
 
 namespace plumbline::programs {
 
 // Why a node has ended its run.
 struct Failure {
   scenarios::RunVerdict verdict = scenarios::RunVerdict::kCrash;
-  std::string property;  // the same in all runs with this cause
+  // What the trace has. judge_failure() replaces it by the fingerprint of a stack, if there is one.
+  std::string property;
   std::string sentence;
   std::string node;
   std::string last_output = {};
+  frames::Stacks stacks = {};
 };
 
-// Keeps the end of a node's stderr in `log`.
+// Keeps the end of a node's stderr in `log`, with room for a long dump of stacks.
 void append_log(std::string& log, std::string_view text);
 // Its last lines, indented and without control characters.
 std::string last_lines_of(std::string_view log);

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/frames/frames.h"
 #include "sim/preemption/preemption.h"
 
 namespace plumbline::programs {
@@ -14,6 +15,7 @@ struct Stopped {
   std::vector<std::string> inputs = {};  // as in Done
   std::string calls = {};
   std::vector<sim::Preemption> preemptions = {};
+  frames::Stacks stacks = {};  // of a crash, or of each thread in a hang
 };
 
 }  // namespace plumbline::programs

@@ -23,6 +23,7 @@
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/namespaces.h"
 #include "sim/supervisor/traced/sockets/socket_model.h"
+#include "sim/supervisor/traced/stacks.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -95,6 +96,8 @@ class AllHosts {
     host.program.set_clocks(step.monotonic_ns, step.wall_ns);
     if (notes.size() > 1 && ToSupervisor::holds<process_note::ShutDown>(notes[1]))
       return shut_down(host);
+    if (notes.size() > 1 && ToSupervisor::holds<process_note::TakeStacks>(notes[1]))
+      return take_stacks(host);
     try {
       for (const Note& note : notes.subspan(1))
         host.models.at(static_cast<int>(note.topic))->take(note);
@@ -154,12 +157,21 @@ class AllHosts {
     return notes;
   }
 
+  // What the programs do meanwhile never reaches the simulator.
+  std::vector<Note> take_stacks(Host& host) {
+    const process_note::AllStacks all{stacks_of_program(host.program)};
+    host.notes.clear();
+    children_.end_step();
+    return {ToSimulator::encode(all)};
+  }
+
   std::vector<Note> shut_down(Host& host) {
     Program& program = host.program;
     for (const auto& model : host.models) model->shut_down();
     while (!program.threads.empty())
       program.remove_command(program.threads.begin()->second.command);
     for (const auto& model : host.models) model->after_kill();
+    if (program.dump) host.notes.clear();
     host.send(process_note::Done{program.hash_of_calls});
     Kernel& kernel = kernels_.at(host.node);
     kernel.real_pids = std::move(program.real_pids);

@@ -14,6 +14,7 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "sim/supervisor/traced/file_io.h"
+#include "sim/supervisor/traced/stacks.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -56,6 +57,13 @@ void Mirror::on(const file_note::Mount& mount) {
   has_observer_ = mount.has_observer;
   writes_until_failure_ = mount.failing_write;
   fails_for_space_ = mount.fails_for_space;
+  reports_callers_ = mount.reports_callers;
+}
+
+void Mirror::report_caller() {
+  const auto running = program.threads.find(program.running_thread);
+  if (running == program.threads.end()) return send(file_note::Caller{});
+  send(file_note::Caller{frames_of(program, running->second, running->second.registers())});
 }
 
 void Mirror::on(const file_note::Condition& condition) {

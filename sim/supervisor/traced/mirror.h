@@ -37,6 +37,7 @@ class Mirror {
   void take(const Note& note);
   template <class FileNote>
   void send(const FileNote& note) {
+    if (file_note::kHasCaller<FileNote> && reports_callers_) report_caller();
     host.notes.push_back(file_note::ToSimulator::encode(note));
   }
   // At the end of a step.
@@ -135,6 +136,7 @@ class Mirror {
 
   void enter(RealFile& file, const std::string& name, const RealFile& folder, bool is_of_machine);
   Held& hold_open(const RealFile& file);
+  void report_caller();
   void forget_closed_files();
   // Whether a server's file is neither on its disk nor in its shared memory.
   bool is_stray(const RealFile& file) const;
@@ -153,6 +155,7 @@ class Mirror {
   std::map<std::uint64_t, Then> requests_;
   std::uint64_t last_request_ = 0;
   bool reports_reads_ = false;
+  bool reports_callers_ = false;
   bool has_observer_ = false;
   std::int64_t writes_until_failure_ = -1;
   bool fails_for_space_ = false;

@@ -145,6 +145,7 @@ bool handle_process_call(Program& program, Thread& thread, const Call& call) {
       break;
     case SYS_exit: exit_thread(program, thread); break;
     case SYS_exit_group:
+      note_exit(program, thread, call.int_arg(0));
       abandon_mutexes_of_process(program, thread.process);
       program.scheduler.make_call_instant();
       break;

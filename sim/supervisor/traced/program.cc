@@ -21,6 +21,7 @@
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/inputs.h"
 #include "sim/supervisor/traced/launch.h"
+#include "sim/supervisor/traced/stacks.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -115,6 +116,7 @@ void Program::signal_command(CommandId command, int signal) {
 void Program::remove_command(CommandId command) {
   signal_command(command, SIGKILL);
   commands_.erase(command);
+  crashes.erase(command);
   streams.standard.erase(command);
 }
 
@@ -123,6 +125,7 @@ bool Program::is_first_process(const Thread& thread) const {
 }
 
 void Program::pass_output(CommandId command, FileKind stream, std::string bytes) {
+  if (dump) return static_cast<void>(dump->append(bytes));
   const bool is_log = stream == FileKind::kStderr;
   if (host == nullptr)
     return is_log ? write_all(STDERR_FILENO, bytes) : streams.standard.at(0).add_output(bytes);
@@ -155,6 +158,16 @@ std::optional<ThreadId> Program::next_thread() {
 }
 
 void Program::run_threads() {
+  try {
+    run_until_all_wait();
+    running_thread = 0;
+  } catch (Stopped& stopped) {
+    if (stopped.kind == "hang") stopped.stacks = stacks_of_threads(*this);
+    throw;
+  }
+}
+
+void Program::run_until_all_wait() {
   for (;;) {
     std::optional<ThreadId> id = next_thread();
     if (!id && host != nullptr) {
@@ -195,6 +208,7 @@ void Program::send_death_signals() {
 void Program::run_thread(Thread& thread) {
   watches.remove(thread.id);
   running_command = thread.command;
+  running_thread = thread.id;
   thread.result_after_stop.reset();
   try {
     if (thread.on_wake) std::exchange(thread.on_wake, {})(scheduler.woken_by(thread.id));
@@ -308,6 +322,7 @@ void Program::on_signal(Thread& thread, int signal) {
   }
   translate_signal(*this, info);
   ::ptrace(PTRACE_SETSIGINFO, thread.tid(), 0, &info);
+  note_signal(*this, thread, info);
   if ((host != nullptr || !is_first_process(thread)) && thread.is_fatal(signal))
     abandon_mutexes_of_process(*this, thread.process);
   if (cores->is_ordered() && thread.is_fatal(signal)) cores->dump_crash(*this, thread, info);
@@ -346,10 +361,11 @@ void Program::end_command(CommandId command, int status) const {
                   WIFEXITED(status)
                       ? fmt::format("the program exited with status {}", WEXITSTATUS(status))
                       : fmt::format("the program was killed by signal {} ({})", WTERMSIG(status),
-                                    ::strsignal(WTERMSIG(status)))};
+                                    ::strsignal(WTERMSIG(status))),
+                  crash_of_command(*this, command, status)};
   }
   for (const auto& model : host->models) model->before_output();
-  host->send(process_note::Ended{command, status});
+  host->send(process_note::Ended{command, status, crash_of_command(*this, command, status)});
 }
 
 void Program::end_process(ThreadId process, int status) {

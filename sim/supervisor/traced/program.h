@@ -13,6 +13,7 @@
 #include "sim/supervisor/scheduler.h"
 #include "sim/supervisor/traced/children.h"
 #include "sim/supervisor/traced/clock_page.h"
+#include "sim/supervisor/traced/crash.h"
 #include "sim/supervisor/traced/launch.h"
 #include "sim/supervisor/traced/preempter.h"
 #include "sim/supervisor/traced/spin.h"
@@ -69,7 +70,8 @@ struct Thread : Tracee {
   Nanos cpu_time_of_ended = 0;  // in the first thread: of the other threads that have ended
   CommandId command = 0;
   int lookups_in_a_row = 0;
-  Word vdso = 0;  // the address of the library of clock_page.h, or 0
+  Word vdso = 0;                   // the address of the library of clock_page.h, or 0
+  std::vector<Fault> faults = {};  // the last ones that have gone to a handler
   // For the Preempter. Only stops that the seed decides make a site.
   bool is_at_site = false;
   std::optional<Walk> sequel = {};
@@ -175,6 +177,9 @@ class Program {
   std::uint64_t boot_id = 0;            // changes with each loss of power
   std::set<std::string> warnings;       // that are in the log already
   CommandId running_command = 0;
+  ThreadId running_thread = 0;  // 0 between steps
+  std::map<CommandId, Crash> crashes;
+  std::optional<std::string> dump;  // if set, it takes all output; see stacks.h
   std::uint64_t hash_of_calls = 0;
   std::set<std::string> known_inputs;   // see inputs.h
   std::vector<std::string> new_inputs;  // those of them that the simulator has not got yet
@@ -190,6 +195,7 @@ class Program {
   void add_process(ThreadId id, pid_t real);
   std::optional<ThreadId> next_thread();
   void end_command(CommandId command, int status) const;
+  void run_until_all_wait();
   void run_thread(Thread& thread);
   void on_call(Thread& thread);
   void on_clone(Thread& thread, bool is_vfork);

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "sim/frames/frames.h"
+
+namespace plumbline::symbols {
+
+// Looks an address up in the section .gopclntab of Go 1.18 or later, which a stripped program still
+// has. Inlined code has its own line, but the name of the function around it. `text` is the address
+// of the program's code, for a table that lacks it.
+std::optional<frames::Frame> find_in_go_table(std::string_view table, std::uint64_t text,
+                                              std::uint64_t address);
+
+}  // namespace plumbline::symbols

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Tarantool with a synchronous space. Node 1 takes the writes, and the others are its replicas.
-# It needs Debian's tarantool.
+# It needs Debian's tarantool. $LOG_LEVEL is from 1 to 7.
 
 export PRIMARY="${HOSTS%% *}"
 # shellcheck disable=SC2034 # Plumbline reads it

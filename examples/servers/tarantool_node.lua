@@ -1,4 +1,4 @@
--- One node of tarantool.sh. LOG_LEVEL is from 1 to 7.
+-- One node of tarantool.sh.
 
 local primary = os.getenv("PRIMARY")
 local is_primary = os.getenv("HOST") == primary

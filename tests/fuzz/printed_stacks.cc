@@ -1,0 +1,24 @@
+// Any log gives stacks of a bounded size, and each cause has a fingerprint of one line.
+
+#include <cstddef>
+#include <cstdint>
+#include <cstdlib>
+#include <string>
+#include <string_view>
+
+#include "sim/frames/printed.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  namespace frames = plumbline::frames;
+  const std::string_view log(reinterpret_cast<const char*>(data), size);
+  const frames::Stacks stacks = frames::read_printed_stacks(log);
+  if (frames::read_final_stack(log).size() > 1) std::abort();
+  if (frames::brief_text(stacks).empty() != frames::full_text(stacks).empty()) std::abort();
+  for (const frames::Stack& stack : stacks) {
+    if (stack.frames.empty() || stack.frames.size() > 100) std::abort();
+    if (stack.cause.empty()) continue;
+    const std::string fingerprint = frames::fingerprint_of(stack);
+    if (fingerprint.size() > 1'000 || fingerprint.find('\n') != std::string::npos) std::abort();
+  }
+  return 0;
+}

@@ -1,0 +1,1 @@
+plumbline_script(stacks PROGRAMS CASES Crashes Hangs Writers History Long)

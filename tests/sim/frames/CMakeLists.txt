@@ -1,0 +1,1 @@
+plumbline_tests(test_frames DEPS sim_frames sim_symbols plumbline_sim)

@@ -86,7 +86,8 @@ class Crashes(Case):
             with self.subTest(server):
                 self.prepare(server, BUG="crash")
                 self.assertEqual(self.sim()["property"], fingerprint)
-                self.assert_reported(rf"(touch_entry|updateIndex) \({marked_line('faulty.' + server)}\)")
+                line = marked_line(f"faulty.{server}")
+                self.assert_reported(rf"(touch_entry|updateIndex) \({line}\)")
                 self.prepare(server, BUG="crash", VERBOSE="1")
                 self.assertEqual(self.sim()["property"], fingerprint)
 

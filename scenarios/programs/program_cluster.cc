@@ -25,6 +25,13 @@ void excuse_last_refusals(scenarios::RunResult& result) {
                   result.sentence + "; Maelstrom allows that, but the final state is unknown");
 }
 
+// These two checks count a request without an answer as a violation.
+bool lacks_answers(const scenarios::RunResult& result) {
+  return (result.property == "echo" || result.property == "availability") &&
+         std::ranges::any_of(result.functions,
+                             [](const auto& one) { return one.second.unknown > 0; });
+}
+
 }  // namespace
 
 ProgramCluster::ProgramCluster(const scenarios::System& system, const scenarios::Scenario& scenario,
@@ -155,7 +162,7 @@ void ProgramCluster::revise_verdict(scenarios::RunResult& result) const {
   if (failure_) judge_failure(*failure_, result);
   refused_write_.revise_verdict(result);
   remarks_.add_to(result);
-  if (!needs_stacks(result)) return;
+  if (!needs_stacks(result) && !lacks_answers(result)) return;
   frames::Stacks stacks;
   for (const NodeId node : nodes()) {
     if (program_at(node) != nullptr && is_under_suspicion(node, nodes(), result))

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sim/supervisor/traced/call_text.h"
+#include "sim/supervisor/traced/core_dumper.h"
 #include "sim/supervisor/traced/program.h"
 #include "sim/supervisor/traced/stacks.h"
 
@@ -53,9 +54,8 @@ const Fault* find_fault_in_handler(Program& program, const Thread& thread) {
   return nullptr;
 }
 
-// The process is about to end because of this fault of `thread`. All its threads are still there,
-// and stopped.
-void before_crash(Program& program, const Thread& thread, const Fault& fault) {
+// The process is about to end because of this fault of `thread`.
+void keep_crash(Program& program, const Thread& thread, const Fault& fault) {
   const int signal = fault.info.si_signo;
   frames::Stack stack{title_of(thread), "got " + name_of_signal(signal),
                       frames_of(program, thread, fault.registers), name_of_signal(signal)};
@@ -66,16 +66,18 @@ void before_crash(Program& program, const Thread& thread, const Fault& fault) {
 }
 
 // A handler may also wake another thread, which then ends the process.
-bool blame_handled_fault(Program& program, const Thread& last) {
+const Fault* blame_handled_fault(Program& program, const Thread& last) {
   std::vector<const Thread*> threads = {&last};
   for (const auto& [id, thread] : program.threads) {
     if (thread.process == last.process && id != last.id) threads.push_back(&thread);
   }
-  return std::ranges::any_of(threads, [&](const Thread* thread) {
-    const Fault* const fault = find_fault_in_handler(program, *thread);
-    if (fault != nullptr) before_crash(program, *thread, *fault);
-    return fault != nullptr;
-  });
+  for (const Thread* const thread : threads) {
+    if (const Fault* const fault = find_fault_in_handler(program, *thread)) {
+      keep_crash(program, *thread, *fault);
+      return fault;
+    }
+  }
+  return nullptr;
 }
 
 }  // namespace
@@ -87,7 +89,7 @@ void note_signal(Program& program, Thread& thread, const siginfo_t& info) {
   if (program.dump) return;
   const Fault fault{info, thread.registers()};
   if (thread.is_fatal(signal)) {
-    if (!blame_handled_fault(program, thread)) before_crash(program, thread, fault);
+    if (blame_handled_fault(program, thread) == nullptr) keep_crash(program, thread, fault);
   } else if (is_fault(signal)) {
     if (thread.faults.size() == kFaultsKept) thread.faults.erase(thread.faults.begin());
     thread.faults.push_back(fault);
@@ -95,7 +97,10 @@ void note_signal(Program& program, Thread& thread, const siginfo_t& info) {
 }
 
 void note_exit(Program& program, Thread& thread, int code) {
-  if (code != 0 && !program.dump) blame_handled_fault(program, thread);
+  if (code == 0 || program.dump) return;
+  const Fault* const fault = blame_handled_fault(program, thread);
+  if (fault != nullptr && program.cores->is_ordered())
+    program.cores->dump_crash(program, thread, fault->info);
 }
 
 frames::Stacks crash_of_command(const Program& program, std::uint64_t command, int status) {

@@ -325,7 +325,8 @@ void Program::on_signal(Thread& thread, int signal) {
   note_signal(*this, thread, info);
   if ((host != nullptr || !is_first_process(thread)) && thread.is_fatal(signal))
     abandon_mutexes_of_process(*this, thread.process);
-  if (cores->is_ordered() && thread.is_fatal(signal)) cores->dump_crash(*this, thread, info);
+  if (cores->is_ordered() && !dump && thread.is_fatal(signal))
+    cores->dump_crash(*this, thread, info);
   // After a handler the thread does not repeat its poll, and the next poll has its own timeout.
   if (thread.poll_deadline && thread.has_handler(signal)) thread.poll_deadline.reset();
   thread.signal = signal;

@@ -22,6 +22,7 @@ COMMANDS = {"c": ("cc", "-g", "-O2", "-pthread", HERE / "faulty.c", "-o", "c"),
             "stripped-go": (*GO, "stripped-go", "-ldflags=-s -w", HERE / "faulty.go")}
 IN_C = "SIGSEGV in touch_entry,update_index,add_element"
 IN_GO = "SIGSEGV in main.store.updateIndex,main.store.answer"
+IN_LIBC = r"(\s+.*libc.*)*\s+"  # only the page of a run has these frames
 SERVER = "--server=server.sh", "--workload=set", "--nodes=1", "--keys=1", "--clients=1", "--time=8"
 
 
@@ -149,8 +150,8 @@ class Hangs(Case):
     def test_a_deadlock_shows_both_threads(self):
         self.prepare(BUG="deadlock")
         self.assertEqual(self.sim()["verdict"], "liveness")
-        self.assert_reported(r"waits for a mutex that thread .* holds\s+update_index",
-                             r"waits for a mutex that thread .* holds\s+flush_index")
+        self.assert_reported(rf"waits for a mutex that thread .* holds{IN_LIBC}update_index",
+                             rf"waits for a mutex that thread .* holds{IN_LIBC}flush_index")
 
     def test_a_deadlock_of_goroutines_shows_both(self):
         self.prepare("go", BUG="deadlock")
@@ -169,11 +170,11 @@ class Hangs(Case):
     def test_a_node_and_a_command_show_their_threads(self):
         self.prepare()
         self.node(f"env BUG=sleep {built('c')} node")
-        self.assert_reported(r"sleeps\s+update_index")
+        self.assert_reported(rf"sleeps{IN_LIBC}update_index")
         self.prepare()
         self.campaign("sim", f"--run=cd $DATA; BUG=sleep {built('c')} work 20", "--seeds=1",
                       "--time=5", "--explain=0")
-        self.assert_reported(r"sleeps\s+update_index")
+        self.assert_reported(rf"sleeps{IN_LIBC}update_index")
 
 
 class Writers(Case):
@@ -231,14 +232,14 @@ class History(Case):
 
     def test_retest_recognises_a_run_with_a_former_identity(self):
         self.save_as_released()
-        self.assertIn("still fails", self.tool("retest", self.folder, "--neighbours=1", "--jobs=1"))
+        self.assertIn("not fixed", self.tool("retest", self.folder, "--neighbours=1", "--jobs=1"))
 
     def test_retest_recognises_the_crash_after_one_more_line_in_the_log(self):
         self.prepare(BUG="crash")
         self.sim()
         script = self.read("server.sh").replace('exec "$SERVER"', 'VERBOSE=1 exec "$SERVER"')
         (self.place.path / "server.sh").write_text(script, "utf-8")
-        self.assertIn("still fails", self.tool("retest", self.folder, "--neighbours=1", "--jobs=1"))
+        self.assertIn("not fixed", self.tool("retest", self.folder, "--neighbours=1", "--jobs=1"))
 
 
 class Long(Case):

@@ -11,6 +11,7 @@
 #include "scenarios/run/check_options.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/workload/generated_client.h"
+#include "scenarios/workload/timetable.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -124,13 +125,18 @@ Course::Operation describe_operation(const OperationWatch::Span& span, const Sim
 
 void add_operations(const OperationWatch& watch, const RunFile& file, const SimCluster& cluster,
                     const RunResult& result, Course& course) {
-  std::set<std::string> removed;
-  for (const Override& item : file.overrides) {
-    if (item.value == 0) removed.insert(item.key);
-  }
+  std::map<std::string, std::uint64_t> overrides;
+  for (const Override& item : file.overrides) overrides[item.key] = item.value;
+  const auto is_off = [&](const std::string& key) {
+    return overrides.contains(key) && overrides.at(key) == 0;
+  };
+  const bool is_listed = is_off(kUnlistedOperations.text());
   const std::set<std::uint64_t> witness = witness_of(result);
   for (const OperationWatch::Span& span : watch.spans()) {
-    if (removed.contains(operation_key(span.client, span.number))) continue;
+    if (is_off(operation_key(span.client, span.number))) continue;
+    // Some workloads take further numbers for their ending, which no list can remove.
+    if (is_listed && !overrides.contains(kOperationTime.with(span.client).with(span.number).text()))
+      continue;
     course.operations.push_back(describe_operation(span, cluster, result.history, witness,
                                                    TrueTime{} + *course.faults_began));
   }

@@ -152,7 +152,7 @@ bool Shrinker::simplify(const Tick& tick) {
 }
 
 void drop_unused_operations(RunFile& run, const RunOutcome& outcome) {
-  if (!run.scenario.has_server() || outcome.operations_max == 0) return;
+  if (!run.scenario.has_server() || outcome.operations_max == 0 || listed_operations(run)) return;
   for (WorkloadSpec& workload : run.scenario.workloads)
     workload.operations = std::min(workload.operations.high, outcome.operations_max + 1);
 }

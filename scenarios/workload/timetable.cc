@@ -48,7 +48,8 @@ void await_listed_time(Yield& yield, const ClientContext& context, std::uint64_t
   };
   const std::optional<TrueTime>& began = context.recorder.stages().faults_began;
   if (ns == 0) return;
-  while (!began && !context.faults_over) sleep(kLookForFaultsEvery);
+  while (context.scenario.has_server() && !began && !context.faults_over)
+    sleep(kLookForFaultsEvery);
   const TrueTime due = began.value_or(TrueTime()) +
                        nanoseconds(static_cast<std::int64_t>(std::min(ns, kListedNsMax)));
   for (TrueTime now = context.recorder.now(); now < due; now = context.recorder.now())

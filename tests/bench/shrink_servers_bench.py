@@ -8,6 +8,7 @@ The history also has the preflight and the final reads, which `shrink` neither c
 Needs the packages that the scripts name."""
 
 import argparse
+import contextlib
 import json
 import os
 import pathlib
@@ -15,7 +16,6 @@ import shutil
 import statistics
 import subprocess
 import sys
-import time
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples/servers"
 # The words after --server, and the variables.
@@ -64,7 +64,8 @@ def shrink(programs: pathlib.Path, run: pathlib.Path, cpu_seconds: float) -> dic
     with subprocess.Popen([programs / "plumbline", "shrink", run, "--jobs=1", "--format=json",
                            "--time-budget=86400"], stdout=subprocess.PIPE) as process:
         while process.poll() is None and cpu_seconds_of_tree(process.pid) < cpu_seconds:
-            time.sleep(0.5)
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(0.5)
         process.terminate()
         return dict(json.loads(process.communicate()[0]))
 

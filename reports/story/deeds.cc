@@ -31,8 +31,7 @@ class DeedList {
 
   std::vector<Deed> collect(std::uint32_t sender) && {
     for (const TraceRecord* record : moment_.records) {
-      if (is_checksum(run_.trace, *record) || prepares_host(*record)) continue;
-      add_record(*record, sender);
+      if (!is_checksum(run_.trace, *record)) add_record(*record, sender);
     }
     for (const std::string_view line : moment_.logs) {
       add(Deed::Type::kDecision, "log " + without_numbers(line),
@@ -59,12 +58,6 @@ class DeedList {
   template <class MakeText>
   void add(Deed::Type type, std::string kind, const MakeText& text) {
     deeds_.push_back({type, std::move(kind), texts_ == Texts::kWith ? text() : std::string()});
-  }
-
-  // Before a host starts, the simulator inserts its prepared disk, and sets its clock.
-  bool prepares_host(const TraceRecord& record) const {
-    const std::string kind = run_.trace.name_of(record);
-    return record.event == 0 && (kind == "disk.swapped" || kind == "clock.step");
   }
 
   void add_record(const TraceRecord& record, std::uint32_t sender) {

@@ -75,7 +75,26 @@ class MomentBuilder {
     }
   }
 
+  // The event's records begin with the first one that has no moment yet.
+  bool has_record(const TraceEvent& event, std::string_view kind) const {
+    const auto& records = trace_.records;
+    for (auto i = of_record_.size(); i < records.size() && records[i].event <= event.event; ++i) {
+      if (trace_.name_of(records[i]) == kind) return true;
+    }
+    return false;
+  }
+
   void add_event(const TraceEvent& event) {
+    // The simulator prepares a host before it starts. For each plain command it replaces the host,
+    // and what the former one loses then is of no consequence.
+    const bool ends_command = has_record(event, "command.ends");
+    const bool replaces_host = ends_command || has_record(event, "command.begins");
+    const auto is_preparation = [&](const TraceRecord& record) {
+      if (!replaces_host && event.event != 0) return false;
+      const std::string kind = trace_.name_of(record);
+      return replaces_host ? record.node != 0 && kind != "node.start"
+                           : kind == "disk.swapped" || kind == "clock.step";
+    };
     firsts_.push_back(moments_.size());
     moments_[find_or_add(event, event.node)].probes.assign(event.probes.begin(),
                                                            event.probes.end());
@@ -85,11 +104,12 @@ class MomentBuilder {
       const TraceRecord& record = records[of_record_.size()];
       const std::size_t moment = find_or_add(event, record.node, of_record_.size() + 1);
       of_record_.push_back(moment);
-      moments_[moment].records.push_back(&record);
+      if (!is_preparation(record)) moments_[moment].records.push_back(&record);
     }
     for (; texts_ < trace_.texts.size() && trace_.texts[texts_].event <= event.event; ++texts_) {
       const TraceText& text = trace_.texts[texts_];
       const bool is_line = text.type < TraceText::Type::kStatus;
+      if (ends_command && !is_line) continue;
       Moment& moment = moments_[find_or_add(event, text.node, text.before + (is_line ? 0 : 1))];
       switch (text.type) {
         case TraceText::Type::kStatus: moment.new_status = text.text; break;

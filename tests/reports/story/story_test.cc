@@ -233,6 +233,18 @@ TEST(Story, LacksThePreparationOfTheRun) {
               ::testing::ElementsAre("n1: halts", "the run fails (safety): n1 has ended"));
 }
 
+TEST(Story, LacksTheReplacementOfTheHostOfACommand) {
+  Script script;
+  script.event(1);
+  script.record("disk.bytes_lost", "loses bytes of the former disk");
+  script.record("command.begins", "the check begins");
+  script.run.trace.records.back().node = 0;
+  script.does(1, "reads a file");
+  script.fails("the check fails");
+  EXPECT_THAT(script.story(), ::testing::ElementsAre("n1: reads a file",
+                                                     "the run fails (safety): the check fails"));
+}
+
 TEST(Story, BeforeAnyOtherRunHasEachFaultAndSaysSo) {
   const Why why{.story = first_story_of(late_message(true).run), .is_preliminary = true};
   EXPECT_THAT(story_text(why), AllOf(HasSubstr("fault 4"), HasSubstr("fault 5")));

@@ -75,8 +75,9 @@ if len(pair) == 2 and pair[1]["called_ns"] > pair[0]["called_ns"] + 6e8:
 
     def test_the_first_replay_stops_at_the_violation(self):
         scenario = write_scenario(self.place, 15, [], quiet_ms=6000, cluster={"nodes": 1},
-                                  workloads=[workload("counter", clients=1, keys=1)])
-        run = self.find(self.toy(QUICK), scenario, BUG="repeats")
+                                  workloads=[workload("set-full", clients=1, keys=1)])
+        script = self.toy(QUICK, toy_server=("self.writes % 10 == 0", "request[3][0] > 1000005"))
+        run = self.find(script, scenario, BUG="repeats")
         result, _ = self.shrink(run)
         self.assertLess(result["before"]["operations"], len(self.calls(run)) / 3)
 

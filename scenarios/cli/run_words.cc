@@ -38,9 +38,9 @@ void add_verdicts(std::vector<checker::GlossaryEntry>& words) {
             "Its directory has the history and the trace so far. Repeat the command to run the "
             "whole seed."),
        word("hang", "exit", "a node of --bin computes without an end, or has exited",
-            "The page of the run has the node's last output."),
+            "The page of the run has the node's stacks and its last output."),
        word("node", "", "a member of the cluster; as the cause of a crash, the program under test",
-            "The page of the run has the node's last output."),
+            "The page of the run has the node's stacks and its last output."),
        word("availability", "no-success", "too few operations of a node of --bin succeeded",
             "--availability sets their share. In any case, requests must succeed again after the "
             "last fault."),

@@ -165,6 +165,13 @@ int Children::wait_for_birth(pid_t thread) {
   return wait(thread);
 }
 
+void Children::do_aside(const std::function<void()>& work) {
+  set_own_cpuid_trap(false);
+  const std::chrono::nanoseconds before = cpu_time_of(0);
+  work();
+  if (cpu_time_before_) *cpu_time_before_ += cpu_time_of(0) - before;
+}
+
 void Children::check_cpu_time(pid_t thread) {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_check_) return;

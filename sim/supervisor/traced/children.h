@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -49,6 +50,8 @@ class Children {
   std::optional<int> wait(pid_t thread, const std::optional<Patience>& patience);
   // The same for the first stop of a new thread.
   int wait_for_birth(pid_t thread);
+  // For work of the supervisor that only some runs do, and that must not count towards a hang.
+  void do_aside(const std::function<void()>& work);
   // Drops a status that no caller will wait for, because the kernel may reuse the number.
   void forget(pid_t thread) { early_.erase(thread); }
 

@@ -29,9 +29,8 @@ std::filesystem::path executable_of(const Thread& thread) {
 }
 
 // To read the debug information of a server takes long, so all its starts share it.
-symbols::Symbols& symbols_for(Program& program, const Thread& thread) {
+symbols::Symbols& symbols_for(const Thread& thread) {
   static std::map<std::filesystem::path, symbols::Symbols> by_executable;
-  program.children.set_own_cpuid_trap(false);
   const std::filesystem::path executable = executable_of(thread);
   if (!by_executable.contains(executable) && by_executable.size() == kExecutablesKept)
     by_executable.clear();
@@ -140,13 +139,19 @@ frames::Stacks dump_of(Program& program, ThreadId process, int signal) {
 
 std::vector<symbols::Resumption> unwind(Program& program, const Thread& thread,
                                         const user_regs_struct& registers) {
-  return unwind_with(symbols_for(program, thread), thread, registers);
+  std::vector<symbols::Resumption> stack;
+  program.children.do_aside([&] { stack = unwind_with(symbols_for(thread), thread, registers); });
+  return stack;
 }
 
 std::vector<frames::Frame> frames_of(Program& program, const Thread& thread,
                                      const user_regs_struct& registers) {
-  symbols::Symbols& symbols = symbols_for(program, thread);
-  return symbols.frames_of(unwind_with(symbols, thread, registers));
+  std::vector<frames::Frame> all;
+  program.children.do_aside([&] {
+    symbols::Symbols& symbols = symbols_for(thread);
+    all = symbols.frames_of(unwind_with(symbols, thread, registers));
+  });
+  return all;
 }
 
 std::string title_of(const Thread& thread) {

@@ -92,8 +92,10 @@ class Tools(Case):
         self.write("work.sh", work.replace("  mv ", '  sync "$DATA/new"\n  mv '))
 
     def test_a_failure_is_shown_replayed_and_retested(self):
+        told = self.crash_example("--ledger=ledger.db", code=1).replace("; new", "")
+        # The frames are those of the machine's shell.
         self.assertIn(re.search(r"```text\n(VIOLATION.*?)```", PAGE, re.DOTALL)[1],
-                      self.crash_example("--ledger=ledger.db", code=1).replace("; new", ""))
+                      re.sub(r"(?m)(^      \S.*\n)+", "      ...\n", told))
         run = "out/crash/runs/crash-0x2"
         junit = xml.etree.ElementTree.parse(self.place.path / "out/crash/junit.xml")
         self.assertIn("lost bytes 0 to 1", next(junit.iter("failure")).get("message"))

@@ -102,7 +102,7 @@ class Seeds(OneNode):
     def test_a_crash_shows_and_is_grouped_by_its_output(self):
         self.write("raise ValueError(f'<img>\\x1b[2J {os.urandom(1)[0]}')")
         told = self.run_node(seeds=2) + self.plumbline("replay", RUN, code=1)
-        self.assertIn("CRASH  exit ValueError  2 seeds", told)
+        self.assertIn("CRASH  ValueError in module  2 seeds", told)
         self.assertRegex(told, r"(?s)its last output:\n  Traceback.*identical to the recorded")
         self.assertNotIn("\x1b", told)
         page = (self.folder / RUN / "report.html").read_text("utf-8")

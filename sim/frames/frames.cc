@@ -101,8 +101,12 @@ std::vector<Frame> own_frames(const std::vector<Frame>& frames) {
 }
 
 std::string chain_text(const std::vector<Frame>& frames) {
+  const std::vector<Frame> own = own_frames(frames);
+  const std::string first = own.empty() ? "" : own.front().place;
+  if (first.starts_with("python3") || first.starts_with("libpython"))
+    return "the interpreter of Python";  // whose frames are the same for all code
   std::string text;
-  for (std::size_t count = 0; const Frame& frame : own_frames(frames)) {
+  for (std::size_t count = 0; const Frame& frame : own) {
     if (++count > kChainFramesMax) return text + " < ...";
     text += (text.empty() ? "" : " < ") + frame.text();
   }

@@ -103,6 +103,13 @@ TEST(Fingerprints, NamesLackWhatChangesWithTheCompiler) {
   EXPECT_EQ(short_name("main.(*store).answer"), "main.(*store).answer");
 }
 
+TEST(Writers, InterpreterIsOneFrame) {
+  EXPECT_EQ(chain_text({{"write", "", "libc.so.6+0x1", true}, {"", "", "python3.11+0x2"}, {"f"}}),
+            "the interpreter of Python");
+  EXPECT_EQ(chain_text({{"put", "db.c:3"}, {"", "", "python3.11+0x2"}}),
+            "put (db.c:3) < python3.11+0x2");
+}
+
 TEST(Writers, EachByteHasItsLastWriter) {
   sim::Writers writers;
   writers.note_bytes(1, 10, 40, "by a");

@@ -19,10 +19,12 @@ namespace plumbline::programs::supervisor {
 class Walk {
  public:
   Walk(std::uint64_t site, std::uint64_t key, bool is_hasty = false)
-      : site_(site), key_(key), is_hasty_(is_hasty) {}
+      : site_(site), first_key_(key), key_(key), is_hasty_(is_hasty) {}
 
   std::uint64_t site() const { return site_; }
   std::uint32_t id() const { return static_cast<std::uint32_t>(key_ >> 32); }
+  // How often the thread first runs freely until it is at the same instruction again.
+  int laps() const;
   int moves() const;
   // Whether this move runs through a whole call or loop, if it meets one, instead of entering it.
   bool leaps(int move) const;
@@ -34,8 +36,9 @@ class Walk {
   std::uint64_t draw(const char* purpose, std::uint64_t bound) const;
 
   std::uint64_t site_;
+  std::uint64_t first_key_;  // of the walk that began at the site
   std::uint64_t key_;
-  bool is_hasty_;  // mostly has the shortest hold
+  bool is_hasty_;  // mostly has the shortest hold, and a sequel
 };
 
 // Decides at which sites walks begin. A value without I/O.
@@ -44,8 +47,8 @@ class Walk {
 // second of holds. A site gets a walk only while it has spent less than what is left of the budget.
 // So all busy sites spend the same, however often they occur, and a rare site always has its turn.
 //
-// A test program may do all its work in a moment. So its calls earn steps too, the later ones
-// fewer. Most of its holds are short, or the many walks would run into the test's own timeouts.
+// A test program may do all its work in a moment. So half of its seeds are hasty: its calls earn
+// steps too, and most holds are short, or they would run into the test's own timeouts.
 class PreemptionPlan {
  public:
   // The budget at the start, with which a program that runs for only a moment has to do.
@@ -73,6 +76,7 @@ class PreemptionPlan {
     std::set<std::uint64_t> vain_leaps;
   };
 
+  bool is_hasty() const { return order_.earns_by_calls && order_.seed % 2 != 0; }
   Nanos time_for(std::int64_t steps) const;
 
   sim::PreemptionOrder order_;

@@ -69,7 +69,7 @@ class Walker {
 
   WalkEnd take(const Walk& walk) {
     if (program_.strace) program_.strace->switch_to(thread_.id);
-    bool goes_on = finish_call();
+    bool goes_on = finish_call() && run_laps(walk.laps());
     // The library of the clock takes the page for its own while it runs.
     for (int i = 0; goes_on && (i < walk.moves() || is_in_vdso()); ++i)
       goes_on = move(walk.leaps(i));
@@ -78,6 +78,17 @@ class Walker {
 
  private:
   bool is_in_vdso() const { return thread_.registers().rip - thread_.vdso < kPageBytes; }
+
+  bool run_laps(int laps) {
+    const Word start = thread_.registers().rip;
+    bool goes_on = true;
+    for (int i = 0; goes_on && i < laps && !is_in_vdso(); ++i) {
+      goes_on = move(/*leaps=*/false);
+      if (goes_on && thread_.registers().rip != start && set_breakpoint(start))
+        goes_on = run_to(start);
+    }
+    return goes_on;
+  }
 
   bool move(bool leaps) {
     const Instruction instruction = next_instruction(thread_);

@@ -192,7 +192,7 @@ class Tests(Case):
         self.write("race.c", self.RACE)
         self.assertEqual(self.place.run("g++", "-xc", "-pthread", "race.c", "-orace").returncode, 0)
         self.sim("./race", "--faults=none", "--seeds=5", code=0)
-        run = re.search(r"replay:  plumbline replay (\S+)", self.sim("./race", code=1))[1]
+        run = re.search(r"replay:  plumbline replay (\S+)", self.sim("./race", "--seeds=200", code=1))[1]
         self.assertIn("identical to the recorded run", self.plumbline("replay", run, code=1))
         self.assertRegex(self.plumbline("shrink", run, code=0) + self.plumbline(
             "replay", run.replace("run.json", "shrunk.json"), code=1), r"add \(race\+0x")

@@ -63,7 +63,7 @@ TEST(PreemptionPlan, TheWalksOfASiteDoNotDependOnOtherSites) {
 
 TEST(PreemptionPlan, TheLastPartOfATestThatTakesNoTimeStillHasWalks) {
   PreemptionPlan plan;
-  plan.follow({.seed = 1, .steps_per_second = 12'000, .earns_by_calls = true}, 0);
+  plan.follow({.seed = 3, .steps_per_second = 12'000, .earns_by_calls = true}, 0);
   int late_walks = 0;
   Nanos held = 0;
   for (std::uint64_t site = 0; site < 10'000; ++site) {

@@ -35,6 +35,15 @@ void move_named(const std::filesystem::path& file, std::vector<std::string>& fro
   });
 }
 
+// Also as a word in a line for the shell.
+bool is_in_command(const scenarios::ProgramSpec& program, const std::string& path) {
+  std::vector<std::string> lines = program.command;
+  if (program.server) lines.insert(lines.end(), {program.server->setup, program.server->check});
+  return std::ranges::any_of(lines, [&](const std::string& line) {
+    return line == path || real::words_in(line, "_-+./").contains(path);
+  });
+}
+
 std::vector<std::string> variables_to_pass(const scenarios::ProgramSpec& program) {
   std::vector<std::string> others = real::variables_of_shell();
   std::erase_if(others, [&](const std::string& one) {
@@ -57,7 +66,7 @@ bool add_named_variables(scenarios::ProgramSpec& program, const real::Inputs& in
   std::vector<std::string> others = variables_to_pass(program);
   std::vector<std::string> named;
   for (const auto& [name, hash] : inputs) {
-    const bool is_own = !name.starts_with('/') || std::ranges::count(program.command, name) > 0;
+    const bool is_own = !name.starts_with('/') || is_in_command(program, name);
     if (is_own && real::is_file(name, hash))
       move_named(std::filesystem::path(program.folder) / name, others, named);
   }

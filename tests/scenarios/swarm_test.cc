@@ -106,10 +106,14 @@ TEST(Swarm, EveryKindIsDrawnByTheDefaultSuiteAndLyingDisksAreNot) {
     }
   }
   for (const FaultShape& shape : fault_shapes()) {
-    if (shape.kind == FaultKind::kDiskLies || !is_simulated(shape.kind)) continue;
-    EXPECT_GE(count[shape.kind], 50) << shape.name;
+    if (!is_simulated(shape.kind)) continue;
+    // The stores have no threads that a supervisor could preempt.
+    if (shape.kind == FaultKind::kDiskLies || shape.kind == FaultKind::kPreempt) {
+      EXPECT_EQ(count[shape.kind], 0) << shape.name;
+    } else {
+      EXPECT_GE(count[shape.kind], 50) << shape.name;
+    }
   }
-  EXPECT_EQ(count[FaultKind::kDiskLies], 0);
 }
 
 TEST(Swarm, ASeedDrawsSomeOfTheWorkloadsAndAtLeastOne) {

@@ -136,6 +136,12 @@ class Tools(Case):
         self.crash("echo >$DATA/other", 'grep -q kept $DATA/f && cmp - "$PRINTED"',
                    "--setup=echo $WORD >$DATA/f", code=0)
 
+    def test_a_script_in_another_folder_gets_its_variables(self):
+        script = self.enterContext(Place()).path / "work.sh"
+        script.write_text('echo "${WORD:?}" >$DATA/f', "utf-8")
+        self.place.environment["WORD"] = "given"
+        self.crash(f"sh {script}", "true", code=0)
+
 
 class Mistakes(Case):
     def test_each_is_named_before_any_disk_is_checked(self):

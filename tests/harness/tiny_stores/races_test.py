@@ -16,6 +16,13 @@ SEEDS = 10
 RACES = {"race_of_threads": "violation", "race_of_processes": "violation",
          "check_then_act": "violation", "opposite_orders": "liveness|crash"}
 BUSY = "--rate=50", "--time=10"
+ECHO = """
+import json, sys
+for message in map(json.loads, sys.stdin):
+    body = message["body"]
+    body.update(type=body["type"] + "_ok", in_reply_to=body.pop("msg_id"))
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)
+"""
 
 
 class Races(unittest.TestCase):
@@ -23,7 +30,9 @@ class Races(unittest.TestCase):
         self.place = self.enterContext(Place())
 
     def plumbline(self, *words):
-        ran = self.place.plumbline(*words)
+        campaign = ("--out=out", "--progress=none") if words[0] in ("sim", "real") else ()
+        ran = self.place.run(self.place.programs / "plumbline", *words, *campaign, text=True,
+                             timeout=None)
         self.output = ran.stdout + ran.stderr
         return ran.returncode
 
@@ -73,7 +82,7 @@ class Short(Races):
         self.check_correct_twins(1)
 
     def test_the_race_of_a_node_is_shrunk_to_one_preemption_and_named(self):
-        results = self.node("wrong", "--faults=preempt", "--rate=50", "--time=2")
+        results = self.node("wrong", "--faults=preempt", "--rate=50", "--time=2", seeds=100)
         self.assertEqual(results[-1]["verdict"], "violation")
         run = self.place.path / "out" / results[-1]["run"]
         self.assertEqual(self.plumbline("shrink", run, "--jobs=1"), 0, self.output)
@@ -101,7 +110,9 @@ class Short(Races):
         self.assertEqual(*hashes)
 
     def test_the_fault_counts_only_with_a_second_thread(self):
-        node = "--bin=python3 -S " + str(ROOT / "examples/programs/node.py")
+        program = self.enterContext(Place()).path / "echo.py"
+        program.write_text(ECHO, "utf-8")
+        node = f"--bin={sys.executable} -S {program}"
         [result] = self.sim(node, "--faults=preempt", "--time=1", seeds=1, workload="echo")
         self.assertRegex(result["sentence"], "no fault of kind preempt had an effect.*second thread")
         results = self.sim(node, "--time=1", seeds=5, workload="echo")

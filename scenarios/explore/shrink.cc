@@ -191,12 +191,46 @@ bool Shrinker::adopt_one_by_one(const std::vector<RunFile>& candidates, const Ti
   return any;
 }
 
+// Bisects the end of the fault. That leaves the past unchanged, so the last preemption is then one
+// without which the run passes. Removing an earlier one moves all that follows.
+bool Shrinker::end_preemptions_early(const Tick& tick) {
+  const auto found = std::ranges::find(run_.scenario.faults, FaultKind::kPreempt, &Fault::kind);
+  if (found == run_.scenario.faults.end()) return false;
+  const auto count_in = [id = found->id](const RunOutcome& outcome) {
+    return outcome.meetings.contains(id) ? outcome.meetings.at(id).picks.size() : 0;
+  };
+  const auto index = found - run_.scenario.faults.begin();
+  const std::size_t at_first = count_in(outcome_);
+  std::size_t too_few = 0;
+  std::int64_t low_us = 0;
+  std::int64_t high_us = std::min(found->duration.ns, outcome_.at.ns) / 1'000;
+  while (too_few + 1 < count_in(outcome_) && low_us + 1 < high_us && !out_of_budget()) {
+    const std::int64_t middle_us = (low_us + high_us) / 2;
+    RunFile candidate = run_;
+    candidate.scenario.faults[index].duration = microseconds(middle_us);
+    if (adopt_one_by_one({candidate}, tick)) {
+      high_us = middle_us;
+    } else if (!out_of_budget()) {
+      low_us = middle_us;
+      too_few = std::max(too_few, count_in(try_all({candidate}).front().outcome));
+    }
+  }
+  return count_in(outcome_) < at_first;
+}
+
+bool Shrinker::reduce_preemptions(const Tick& tick) {
+  const bool has_ended = end_preemptions_early(tick);
+  std::vector<Piece> earlier = picked_pieces(/*of_preemptions=*/true);
+  if (!earlier.empty()) earlier.pop_back();
+  return reduce(std::move(earlier), tick) || has_ended;
+}
+
 bool Shrinker::reduce_server_run(const Tick& tick) {
   constexpr std::uint64_t kOtherSeeds = 2;
   bool any = keep_only_witness(tick) || adopt_one_by_one(with_fixed_faults(run_, course_), tick);
   if (any) cut_end(tick);
   any = reduce(fault_pieces(), tick) || any;
-  any = reduce(picked_pieces(/*of_preemptions=*/true), tick) || any;
+  any = reduce_preemptions(tick) || any;
   any = reduce(client_pieces(), tick) || any;
   any = reduce(operation_pieces(/*with_witness=*/false), tick) || any;
   any = reduce(operation_pieces(), tick) || any;
@@ -212,7 +246,7 @@ bool Shrinker::reduce_once(const Tick& tick) {
   if (run_.scenario.has_server()) return reduce_server_run(tick) || any;
   any = reduce(fault_pieces(), tick) || any;
   // Early, because the place of a race matters more to the reader than a short history.
-  any = reduce(picked_pieces(/*of_preemptions=*/true), tick) || any;
+  any = reduce_preemptions(tick) || any;
   any = reduce(client_pieces(), tick) || any;
   any = reduce(operation_pieces(), tick) || any;
   // Last, because a shorter run may have lost the failure that needs the fewest operations.

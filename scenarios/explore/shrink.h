@@ -91,6 +91,8 @@ class Shrinker {
   bool reduce_once(const Tick& tick);
   bool reduce_server_run(const Tick& tick);
   bool cut_end(const Tick& tick);
+  bool reduce_preemptions(const Tick& tick);
+  bool end_preemptions_early(const Tick& tick);
   bool keep_only_witness(const Tick& tick);
   bool adopt_one_by_one(const std::vector<RunFile>& candidates, const Tick& tick);
   bool must_fail_early() const { return stops_candidates_ && course_.has_failed_early; }

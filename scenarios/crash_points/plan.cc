@@ -16,10 +16,18 @@ using Failure = sim::CallFailure::Kind;
 constexpr std::size_t kRecoveriesMax = 16;
 constexpr std::size_t kRoundsOfRecovery = 2;
 constexpr std::size_t kLookAhead = 256;
-constexpr std::size_t kRoundsUntilParts = 2;
 
-bool loses_part_of_file(const sim::CrashCase& lost) {
-  return lost.files.size() == 1 && (lost.files[0].from != 0 || lost.files[0].to != UINT64_MAX);
+enum Depth : std::size_t { kAllOrNothing, kSingleLosses, kPartsOfFiles };
+
+// The first case loses nothing, and the last one loses all.
+Depth depth_of(const std::vector<sim::CrashCase>& all, std::size_t index) {
+  const sim::CrashCase& lost = all[index];
+  const bool has_one_file = lost.files.size() == 1;
+  if (has_one_file && (lost.files[0].from != 0 || lost.files[0].to != UINT64_MAX))
+    return kPartsOfFiles;
+  const bool loses_all_bytes =
+      lost.changes_from == UINT64_MAX && lost.files.size() == all.back().files.size();
+  return index == 0 || index + 1 == all.size() || loses_all_bytes ? kAllOrNothing : kSingleLosses;
 }
 
 // The last, the first, and then ever finer in between.
@@ -92,20 +100,22 @@ bool Plan::add_disks(const Turn& turn) {
   if (!disk) return false;
   const std::size_t first = cases_.size();
   const std::vector<sim::CrashCase> all = sim::list_crash_cases(*disk);
+  bool is_complete = true;
   for (std::size_t i = 0; i < all.size(); ++i) {
-    if (loses_part_of_file(all[i]) != turn.is_for_parts) continue;
+    is_complete = is_complete && depth_of(all, i) <= turn.depth;
+    if (depth_of(all, i) != turn.depth) continue;
     const std::uint64_t hash = sim::hash_files(crash_copy(*disk, all[i]).disk);
     if (!seen_.emplace(hash, source.log->points()[turn.point].acks).second) continue;
     cases_.push_back({{.points = source.before}, points_done_});
     cases_.back().spec.points.push_back(
         {static_cast<std::int64_t>(turn.point), static_cast<std::int64_t>(i)});
   }
-  if (turn.round == (turn.is_for_parts ? kRoundsUntilParts : 0) && turn.source == 0 &&
-      cases_.size() > first)
+  const bool is_first_of_group = turn.source == 0 && turn.round == turn.depth;
+  if (is_first_of_group && turn.depth != kSingleLosses && cases_.size() > first)
     try_recovery(cases_[first].spec.points.front());
-  if (turn.is_for_parts || std::ranges::none_of(all, loses_part_of_file)) return true;
-  turns_.insert({turn.round + kRoundsUntilParts, turn.group_size, turn.source, turn.point, true});
-  return false;
+  if (!is_complete)
+    turns_.insert({turn.round + 1, turn.group_size, turn.source, turn.point, turn.depth + 1});
+  return is_complete;
 }
 
 void Plan::try_recovery(const CrashPoint& point) {

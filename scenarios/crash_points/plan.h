@@ -17,8 +17,9 @@ namespace plumbline::crash {
 //
 // Points with the same kinds of calls before and after them form a group. Each round takes one
 // point of each group, the smallest group first, so that a short campaign still meets each rare
-// call. The many disks that lose only a part of a file follow two rounds later. A disk that an
-// earlier case has had with the same acknowledgements is left out.
+// call. A point begins with the few disks that lose all or nothing. Those that lose single files or
+// names follow a round later, and then the many that lose a part of a file. A disk that an earlier
+// case has had with the same acknowledgements is left out.
 //
 // For the first point of each group, the plan records recoveries from two disks. One that makes
 // other kinds of calls than the earlier ones adds two points for each of its own groups.
@@ -43,7 +44,7 @@ class Plan {
     std::size_t group_size;
     std::size_t source;
     std::size_t point;
-    bool is_for_parts = false;  // the holes, cuts and torn sectors of that point
+    std::size_t depth = 0;  // which of that point's disks
 
     // Later points have more to lose.
     bool operator<(const Turn& other) const {

@@ -1,3 +1,4 @@
+# shellcheck shell=sh disable=SC2034
 # One node of MongoDB, for the workload set. It needs mongod in the PATH, such as that of
 # conda-forge's package mongodb. Each write has the write concern w: 1. With JOURNAL=true it also has
 # j: true, and is on disk before it is acknowledged. With JOURNAL=false it is only in memory.

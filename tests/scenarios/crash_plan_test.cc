@@ -108,9 +108,9 @@ TEST(CrashText, GeneratedPartsOfANameDoNotCount) {
            {"data/tmp_obj_xKqTbw", "tmp_obj_*"},
            {"data/objects/ab/cdef0123456789abcdef01", "objects/*/*"},
            {"data/db/Current", "db/Current"},
-           {"changes/home/ann/project/state", "./state"},
+           {"changes/srv/project/state", "./state"},
            {"changes/var/lib/state", "/var/lib/state"}})
-    EXPECT_EQ(pattern_of(path, "/home/ann/project"), pattern);
+    EXPECT_EQ(pattern_of(path, "/srv/project"), pattern);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2086 # flags are several words
+# shellcheck shell=sh disable=SC2034,SC2086 # for those scripts; flags are several words
 # What work.sh and check.sh share. They need plumbd and plumbctl in the PATH.
 # STORE is map, mvcc, controller, ring or partition.
 

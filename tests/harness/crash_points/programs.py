@@ -132,7 +132,8 @@ def read_journaled():
     return read_snapshot()
 
 
-KINDS = {"snapshot": (write_snapshot, read_snapshot), "header": (write_with_header, read_with_header),
+KINDS = {"snapshot": (write_snapshot, read_snapshot),
+         "header": (write_with_header, read_with_header),
          "log": (write_log, read_log), "commit": (write_with_commit, read_with_commit),
          "mapped": (write_mapped, read_snapshot), "journal": (write_journaled, read_journaled)}
 
@@ -143,7 +144,9 @@ def main(kind, step):
     if step == "check":
         acknowledged = max(map(int, sys.stdin.read().split()), default=0)
         found = recover()
-        sys.exit(f"{acknowledged} was acknowledged, but {found} is there" if found < acknowledged else 0)
+        if found < acknowledged:
+            sys.exit(f"{acknowledged} was acknowledged, but {found} is there")
+        sys.exit()
     for number in NUMBERS:
         write(number)
         print(number, flush=True)

@@ -112,7 +112,8 @@ class Points(CrashCase):
         for script, words, told in (
                 ("", ["--fail-calls"], "--fail-calls is not possible with --server"),
                 ("", ["--run=true"], "excludes"),
-                (f"start() {{ mkdir /run/x; cd /run/x; {SERVE}; }}", [], "the server changes no file"),
+                (f"start() {{ mkdir /run/x; cd /run/x; {SERVE}; }}", [],
+                 "the server changes no file"),
                 (f"FAIL_ON_LOG=oops\nstart() {{ echo oops; {SERVE}; }}", [],
                  "no pass even without a crash: .*oops")):
             with self.subTest(told):

@@ -114,7 +114,8 @@ class Short(Races):
         program.write_text(ECHO, "utf-8")
         node = f"--bin={sys.executable} -S {program}"
         [result] = self.sim(node, "--faults=preempt", "--time=1", seeds=1, workload="echo")
-        self.assertRegex(result["sentence"], "no fault of kind preempt had an effect.*second thread")
+        self.assertRegex(result["sentence"],
+                         "no fault of kind preempt had an effect.*second thread")
         results = self.sim(node, "--time=1", seeds=5, workload="echo")
         self.assert_pass(results, 5)
         self.assertNotIn("preempt", self.output)

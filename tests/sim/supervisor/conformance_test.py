@@ -65,7 +65,8 @@ class Conformance(Supervised):
                                  (self.natively(name), EXITED, ""))
                 modules = {place.partition("+")[0] for _, _, _, place, _ in node.preemptions}
                 self.assertIn(given.cases.name, modules)
-                self.assertFalse([one for one in modules if re.search("^0x|clock", one)], "the vDSO")
+                self.assertFalse([one for one in modules if re.search("^0x|clock", one)],
+                                 "the vDSO")
                 self.assertEqual(self.preempted(name, seed, strace=True).preemptions,
                                  node.preemptions)
 

@@ -104,9 +104,12 @@ bool has_rate(const Scenario& scenario) {
 }
 
 // A watch is a process that no client has, so it counts for each client.
-Course::Operation describe_operation(const OperationWatch::Span& span, const SimCluster& cluster,
-                                     const checker::History& history,
-                                     const std::set<std::uint64_t>& witness, TrueTime began) {
+// Empty for a release, which belongs to its acquisition.
+std::optional<Course::Operation> describe_operation(const OperationWatch::Span& span,
+                                                    const SimCluster& cluster,
+                                                    const checker::History& history,
+                                                    const std::set<std::uint64_t>& witness,
+                                                    TrueTime began) {
   Course::Operation described{span.client, span.number, std::max(Duration(), span.from - began)};
   const auto& all = history.operations;
   bool is_first = true;
@@ -117,6 +120,7 @@ Course::Operation describe_operation(const OperationWatch::Span& span, const Sim
     if (is_own || op->function == checker::Function::kWatch)
       described.is_witness |= witness.contains(index);
     if (!is_own || !std::exchange(is_first, false)) continue;
+    if (op->function == checker::Function::kRelease) return std::nullopt;
     if (op->function == checker::Function::kOwn) described.call = index;
     if (has_rate(cluster.scenario())) described.at = TrueTime{op->invoked_at} - began;
   }
@@ -137,8 +141,9 @@ void add_operations(const OperationWatch& watch, const RunFile& file, const SimC
     // Some workloads take further numbers for their ending, which no list can remove.
     if (is_listed && !overrides.contains(kOperationTime.with(span.client).with(span.number).text()))
       continue;
-    course.operations.push_back(describe_operation(span, cluster, result.history, witness,
-                                                   TrueTime{} + *course.faults_began));
+    const auto operation = describe_operation(span, cluster, result.history, witness,
+                                              TrueTime{} + *course.faults_began);
+    if (operation) course.operations.push_back(*operation);
   }
 }
 

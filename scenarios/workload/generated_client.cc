@@ -7,6 +7,7 @@
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/workload/client_loop.h"
 #include "scenarios/workload/generators.h"
+#include "scenarios/workload/timetable.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -162,6 +163,18 @@ class GeneratedClient final : public ClientLoop {
     if (failures_in_a_row_ > kQuickFailuresMax) wait(yield, kTryAgainAfter);
     if (!last().results.empty() && last().results[0].is_list())
       wait(yield, kPausePerElement * std::ssize(last().results[0].list()));
+    if (is_listed_) pay_debt_in_time(yield, n + 1);
+  }
+
+  // A shrunk run does not list what is owed, because a late release would outlast any lease. The
+  // pauses are those of the operations from `n` on, which have paid the debt in the whole run.
+  void pay_debt_in_time(Yield& yield, std::uint64_t n) {
+    const Range think_ms = context_.slot.spec.think_ms;
+    for (; generator_->owed() && !context_.faults_over; ++n) {
+      wait(yield, context_.random.between(key_for("workload.think", n).counted(),
+                                          milliseconds(think_ms.low), milliseconds(think_ms.high)));
+      if (!pay_debt(yield)) wait(yield, kTryAgainAfter);
+    }
   }
 
   // ---- the rehearsal ----
@@ -336,6 +349,7 @@ class GeneratedClient final : public ClientLoop {
   const std::uint32_t clients_;
   const std::vector<NodeId> nodes_;
   NodeId node_;
+  const bool is_listed_ = !context_.random.enabled(kUnlistedOperations);
   std::map<std::pair<std::uint32_t, NodeId>, AskNode> lines_;
   std::size_t last_ = 0;
   int failures_in_a_row_ = 0;

@@ -73,6 +73,21 @@ if len(pair) == 2 and pair[1]["called_ns"] > pair[0]["called_ns"] + 6e8:
                          for folder in (run, run / "shrunk"))
         self.assertAlmostEqual(shrunk[50] - shrunk[30], whole[50] - whole[30], delta=1e5)
 
+    def test_a_lock_is_not_held_longer_because_its_release_is_left_out(self):
+        script = self.toy(QUICK + "FAIL_ON_LOG=locked", toy_server=(
+            "self.writes += 1", 'print("locked", flush=True)'))
+        run = self.find(script, write_scenario(
+            self.place, 2, [], quiet_ms=6000, cluster={"nodes": 1},
+            workloads=[workload("lock", clients=1, keys=1)]))
+        saved = json.loads((run / "run.json").read_bytes())
+        saved["overrides"] = [{"key": "op.unlisted", "value": 0},
+                              {"key": "op.at_ns/1/5", "value": 500_000_000}]
+        (self.place.path / "one.json").write_text(json.dumps(saved), "utf-8")
+        self.tool("replay", "one.json", "--out=one", code=VIOLATION)
+        acquire, release = self.calls(self.place.path / "one")[2:4]
+        self.assertEqual((acquire["function"], release["function"]), ("acquire", "release"))
+        self.assertLess(release["time"] - acquire["time"], 300_000_000)
+
     def test_the_first_replay_stops_at_the_violation(self):
         scenario = write_scenario(self.place, 15, [], quiet_ms=6000, cluster={"nodes": 1},
                                   workloads=[workload("set-full", clients=1, keys=1)])

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -24,6 +25,7 @@ class Preempter {
 
  private:
   void preempt(Program& program, Thread& thread, const Walk& walk);
+  std::string name_of_function(Program& program, const Thread& thread, const symbols::Place& place);
 
   PreemptionPlan plan_;
   symbols::Symbols symbols_;

@@ -7,10 +7,12 @@
 #include <csignal>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <span>
 
+#include "real/asio/posix_file.h"
 #include "real/ctl/import_file.h"
 #include "real/ctl/progress.h"
 #include "real/ctl/stores/table.h"
@@ -159,6 +161,13 @@ class NewFile {
   }
   void finish() {
     check(::fsync(descriptor_) == 0 && ::rename(partial_.c_str(), path_.c_str()) == 0);
+    // The operator may destroy the store next, so the name must survive a loss of power too.
+    const std::string folder = (std::filesystem::path(".") / path_).parent_path();
+    if (::access(folder.c_str(), R_OK) != 0) return check(::syncfs(descriptor_) == 0);
+    if (const Status synced = real::sync_path(folder); !synced) {
+      throw Failure{Outcome::kUsage, path_ + " is complete, but a loss of power could take it: " +
+                                         synced.error().detail + "; run sync, or save it again"};
+    }
   }
 
  private:

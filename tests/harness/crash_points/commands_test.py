@@ -126,6 +126,12 @@ class Tools(Case):
         self.assertIn("checked 13 of 13", self.crash_example(code=1))
         self.assertIn("skipped 2 seeds", self.output)
 
+    def test_each_point_begins_with_three_disks_at_most(self):
+        told = self.crash("for f in a b c d e f; do echo x >$DATA/$f; echo $f; done",
+                          '[ "$(cat)" != a ] || [ -s $DATA/a ]', "--max-failures=1", code=1)
+        points, disks = map(int, re.search(r"of (\d+) crash points .* on (\d+)", told).groups())
+        self.assertLessEqual(disks, 3 * points)
+
     def test_the_current_folder_is_on_the_simulated_disk(self):
         self.write("a 'b", "old")
         self.crash('echo new >"a \'b"', 'grep -q -e old -e new "a \'b"', code=1)
@@ -211,6 +217,28 @@ class Tests(Case):
         self.assertRegex(self.sim("./missing", code=2), "(?s)does not start.*missing: not found")
         self.assertIn("--nodes has no meaning with --run", self.sim("true", "--nodes=3", code=2))
         self.assertIn("hangs", self.sim("sleep 100", "--time=5", "--explain=0", code=1))
+
+
+class OurStore(Case):
+    def setUp(self):
+        super().setUp()
+        self.place.environment.update(PATH=f"{self.place.programs}:/usr/bin:/bin", STORE="map")
+        shutil.copytree(ROOT / "examples/crash-points/plumbd", self.place.path / "plumbd")
+
+
+class Backup(OurStore):
+    def test_a_saved_backup_survives_a_loss_of_power(self):
+        self.crash(". plumbd/store.sh; start first; cd $DATA; plumbctl backup saved",
+                   "! grep -q saved || [ -s $DATA/saved ]",
+                   "--setup=. plumbd/store.sh; init first", "--time-budget=0", code=0)
+
+
+class Long(OurStore):
+    def test_each_of_our_stores_survives_its_rarest_crash_points(self):
+        for store in ("map", "mvcc", "controller", "ring", "partition"):
+            with self.subTest(store):
+                self.place.environment["STORE"] = store
+                self.crash("sh plumbd/work.sh", "sh plumbd/check.sh", f"--out={store}", code=0)
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@
 #include "nodes/etcd/snapshot/restored.h"
 #include "nodes/service/directory/start.h"
 #include "real/asio/directory_view.h"
+#include "real/asio/posix_file.h"
 #include "real/process/backup_file.h"
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
@@ -32,6 +33,8 @@ void mark_as_imported(const std::string& data) {
     log_line("warning", "cannot rename " + data + "/member: " + failed.message() +
                             "; remove it before the next start");
   }
+  if (const Status synced = real::sync_path(data); !synced)
+    log_line("warning", synced.error().detail + "; if the folder `member` returns, remove it");
 }
 
 }  // namespace

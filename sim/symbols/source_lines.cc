@@ -122,6 +122,7 @@ std::string short_name(std::string_view function) {
     if (name.ends_with(end)) name.erase(name.size() - end.size());
   }
   for (std::size_t at = 0; (at = name.find(" const::")) != name.npos;) name.erase(at, 6);
+  for (std::size_t at = 0; (at = name.find("::::")) != name.npos;) name.erase(at, 2);
   name.erase(0, name.rfind(' ') + 1);  // the type that a template returns
   return name.starts_with("::") ? name.substr(2) : name;
 }

@@ -98,6 +98,7 @@ TEST(Fingerprints, NamesLackWhatChangesWithTheCompiler) {
   EXPECT_EQ(short_name("flush.isra.0.cold"), "flush");
   EXPECT_EQ(short_name("void db::Log::append<std::pair<int, int> >(int) const"), "db::Log::append");
   EXPECT_EQ(short_name("(anonymous namespace)::sync(int) [clone .part.0]"), "sync");
+  EXPECT_EQ(short_name("db::(anonymous namespace)::sync(int)"), "db::sync");
   EXPECT_EQ(short_name("db::Key::operator<(db::Key const&) const"), "db::Key::operator");
   EXPECT_EQ(short_name("db::wal::append::h0123456789abcdef"), "db::wal::append");
   EXPECT_EQ(short_name("main.(*store).answer"), "main.(*store).answer");

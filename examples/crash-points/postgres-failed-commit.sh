@@ -12,7 +12,7 @@ work() {
     echo failed ;; esac
 }
 check() {
-  said=$(sql 'select count(*) from t') || { echo "$said" && exit 1; }
+  said=$(rm -f postmaster.pid && sql 'select count(*) from t') || { echo "$said" && exit 1; }
   result="the work printed '$(cat)', and $(echo "$said" | grep -o 'count = "."')"
   case $result in *stored*0* | *failed*1*) echo "$result" && exit 1 ;; esac
 }

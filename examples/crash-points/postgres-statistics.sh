@@ -10,9 +10,10 @@ work() {
   if [ "$CONTROL" ]; then sync -f .; fi
   echo stopped
 }
-check() {
+check() { # ends with a kill, because a clean shutdown would write the file again
   grep -q stopped || return 0
-  said=$(sql 'select 1') || { echo "$said" && exit 1; }
+  said=$(rm -f postmaster.pid && sql "copy (select) to program 'kill -9 \$PPID'") || :
+  echo "$said" | grep -q 'backend>' || { echo "$said" && exit 1; }
   ! echo "$said" | grep 'corrupted statistics file'
 }
 "$1"

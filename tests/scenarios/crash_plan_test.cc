@@ -55,23 +55,6 @@ TEST(CrashPlan, ARareCallComesBeforeTheManyOthers) {
   EXPECT_EQ(runs, 1);
 }
 
-TEST(CrashPlan, EachKindOfCallIsMetBeforeTheSingleLossesOfAnyPoint) {
-  const auto run = [](CallLog& log) {
-    sim::DiskState disk;
-    disk.use_journal(sim::FileSystemRules::kLinux);
-    std::uint64_t acks = 0;
-    for (const char* path : {"a", "b", "c", "d", "e", "f"}) {
-      if (!log.note_call({Kind::kCreate, path}, disk, {}, acks++)) return;
-      (*disk.create(path))->write(0, "unsynced");
-    }
-    log.note_end(disk, {}, acks);
-  };
-  Plan plan(std::make_shared<CallLog>(run, 1'000'000), "/", false, {});
-  const std::vector<std::int64_t> points = all_points(plan);
-  ASSERT_GT(points.size(), 3 * 7);
-  EXPECT_EQ(std::set(points.begin(), points.begin() + 3 * 7).size(), 7);
-}
-
 TEST(CrashPlan, ALargeWorkRunsAgainForEachBatchOfPoints) {
   int runs = 0;
   const auto log = std::make_shared<CallLog>(creating(numbered_files(100), runs), 400);

@@ -99,6 +99,22 @@ Status write_share(Yield& yield, Storage& storage, const Options& options) {
   return rows.empty() ? Status() : write_copies(yield, storage, rows);
 }
 
+// No node has started on such rows. They may be of another backup than the next one.
+Status remove_interrupted_restore(Yield& yield, Storage& storage) {
+  const auto restored = storage.read(yield, kRestoredRow);
+  if (!restored) return restored.error();
+  if (*restored != Bytes()) return {};
+  for (Bytes from = kCopiesBegin; from < kCopiesEnd;) {
+    Result<Page> page = storage.scan(yield, from, kCopiesEnd, kRestoredAtOnceBytes);
+    if (!page) return page.error();
+    for (Row& row : page->rows) row.value.reset();
+    if (Status done = page->rows.empty() ? Status() : storage.write(yield, page->rows); !done)
+      return done;
+    from = page->until;
+  }
+  return storage.write(yield, {{kRestoredRow}});  // last, so that this can be interrupted too
+}
+
 }  // namespace
 
 Result<backup::Downloads::AddPage> begin_backup(Yield& yield, World& world, Node& node) {
@@ -148,6 +164,7 @@ Result<std::uint64_t> create_ring(Yield& yield, World& world, Storage& storage,
   if (find_member(founding_record(options).members, options.self.node) == nullptr)
     return Error{Errc::kInvalid, "this node is not in --members; run this command on one that is"};
   Status done = storage.open(yield);
+  if (done) done = remove_interrupted_restore(yield, storage);
   const Result<Page> rows = done ? storage.scan(yield, kCopiesBegin, "\xff", 1) : done.error();
   if (!rows) return rows.error();
   if (!rows->rows.empty() || !storage.abandoned().empty())

@@ -1,5 +1,7 @@
 #include <gmock/gmock.h>
 
+#include "nodes/ring/backup.h"
+#include "nodes/ring/codec.h"
 #include "tests/nodes/ring/small_ring.h"
 
 namespace plumbline::ring {
@@ -46,6 +48,21 @@ class RingNodes : public SmallRing {
     }
   }
 };
+
+TEST_F(RingNodes, InitRemovesTheRowsOfAnInterruptedRestoreButNotThoseOfARing) {
+  start();
+  options_.self = member(1);
+  on(1, [&](Yield& yield) {
+    const auto storage = make_memory_storage();
+    ASSERT_TRUE(storage->open(yield).ok());
+    ASSERT_TRUE(storage->write(yield, {{kRestoredRow, ""}, {"c1", "a"}, {"c2", "b"}}).ok());
+    ASSERT_TRUE(create_ring(yield, *worlds_.at(1), *storage, options_).ok());
+    EXPECT_TRUE(storage->scan(yield, kCopiesBegin, kCopiesEnd, 100)->rows.empty());
+    ASSERT_TRUE(storage->write(yield, {{"c1", "a"}}).ok());
+    EXPECT_FALSE(create_ring(yield, *worlds_.at(1), *storage, options_).ok());
+    EXPECT_EQ(*storage->read(yield, "c1"), "a");
+  });
+}
 
 // R-ring-4, R-ring-12
 TEST_F(RingNodes, LocalRepoMergesAndRemembersDeletes) {

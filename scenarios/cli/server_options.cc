@@ -215,7 +215,8 @@ Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
         {"--clients", "5, and a reader for each node"},
         {"--faults",
          "partition,kill,pause,power-loss,power-loss-all, and in some seeds "
-         "disk-sync-error,disk-write-error,disk-full,disk-slow,clock-step,preempt,crash-at-call"},
+         "disk-sync-error, disk-write-error, disk-full, disk-slow, clock-step, preempt and "
+         "crash-at-call"},
         {"--fault-interval", "up to 3.5"}}) {
     CLI::Option* const option = sim.get_option(name);
     const std::string of_nodes = option->get_default_str();

@@ -17,8 +17,7 @@ namespace {
 
 constexpr const char* kSubjectTask = "What to test";
 constexpr const char* kLoadTask = "Load, faults and promise";
-constexpr const char* kSeedsTask = "Seeds";
-constexpr const char* kResultsTask = "Results";
+constexpr const char* kSeedsTask = "Seeds and results";
 
 constexpr SharedOption kSharedOptions[] = {
     {"SCENARIO", "", "", kSubjectTask, "scenario files, or folders of them"},
@@ -48,14 +47,14 @@ constexpr SharedOption kSharedOptions[] = {
     {"--check-determinism", "", "PERCENT", kSeedsTask, nullptr},
     {"--search", "", "", kSeedsTask, nullptr},
     {"--regressions", "", "FOLDER", kSeedsTask, nullptr},
-    {"--out", "", "PATH", kResultsTask, "folder for reports and failed runs"},
-    {"--ledger", "", "FILE", kResultsTask, "sorts failures into new, known and fixed"},
-    {"--baseline", "", "FILE", kResultsTask, nullptr},
-    {"--expect-ledger", "", "", kResultsTask, nullptr},
-    {"--accept", "", "FILE", kResultsTask, nullptr},
-    {"--explain", "", "SECONDS", kResultsTask, nullptr},
-    {"--artifact", "", "NAME", kResultsTask, nullptr},
-    {"--format", "", "", kResultsTask, "json is for scripts"},
+    {"--out", "", "PATH", kSeedsTask, "folder for reports and failed runs"},
+    {"--ledger", "", "FILE", kSeedsTask, "sorts failures into new, known and fixed"},
+    {"--baseline", "", "FILE", kSeedsTask, nullptr},
+    {"--expect-ledger", "", "", kSeedsTask, nullptr},
+    {"--accept", "", "FILE", kSeedsTask, nullptr},
+    {"--explain", "", "SECONDS", kSeedsTask, nullptr},
+    {"--artifact", "", "NAME", kSeedsTask, nullptr},
+    {"--format", "", "", kSeedsTask, "json is for scripts"},
 };
 
 constexpr std::pair<std::string_view, std::string_view> kLevelNames[] = {

@@ -129,6 +129,8 @@ constexpr Property kProperties[] = {
     {"undisturbed", "", "no node from outside stops a healthy cluster, or mixes with it"},
     {"full-recovers", "", "a full store accepts what frees its space, and then takes writes again"},
     {"own-check", "", "the function check of a server's script prints no finding"},
+    {"crash-consistency", "", "the check of plumbline crash passes after each loss of power"},
+    {"error-handling", "", "the check of plumbline crash passes after each failed write or sync"},
     {"log-pattern", "", "no line in the logs of a server matches the script's FAIL_ON_LOG"},
     {"mistake-of-client", "", "the client of a real server answers as the protocol demands"},
 };

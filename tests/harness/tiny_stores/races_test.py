@@ -82,7 +82,7 @@ class Short(Races):
         self.check_correct_twins(1)
 
     def test_the_race_of_a_node_is_shrunk_to_one_preemption_and_named(self):
-        results = self.node("wrong", "--faults=preempt", "--rate=50", "--time=2", seeds=100)
+        results = self.node("wrong", "--faults=preempt", "--rate=30", "--time=1", seeds=300)
         self.assertEqual(results[-1]["verdict"], "violation")
         run = self.place.path / "out" / results[-1]["run"]
         self.assertEqual(self.plumbline("shrink", run, "--jobs=1"), 0, self.output)

@@ -46,7 +46,8 @@ class Straced(Case):
         return self.plumbline("replay", "--seed=1", f"--scenario={scenario}", *words, code=code)
 
     def lines(self, *words, code=0):
-        replayed = json.loads(self.replay("--format=json", *words, code=code))
+        # The notes on stderr follow, such as one on what this machine lacks.
+        replayed = json.loads(self.replay("--format=json", *words, code=code).split("\n")[0])
         if "trace_hash" in replayed:
             self.assertEqual(replayed["trace_hash"], self.results()[0]["trace_hash"])
         return replayed["last_events"]

@@ -140,7 +140,7 @@ Inspected describe_stop(scenarios::SimRun& run, const std::vector<std::string>& 
                       static_cast<double>(simulation.now().ns) / 1e9, nodes),
           {{"event", simulation.events()},
            {"at_us", simulation.now().ns / 1'000},
-           {"trace_hash", hex16(simulation.trace().hash())},
+           {"trace_hash_so_far", hex16(simulation.trace().hash())},
            {"last_events", events},
            {"nodes", reports::lines_of(nodes)}}};
 }

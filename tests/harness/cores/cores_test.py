@@ -15,6 +15,7 @@ from inspected import (ALONE, ECHO, HERE, INDETERMINATE, INFRASTRUCTURE, PASSED,
 BUILD = (f"cc -g -shared -fPIC -DLIBRARY {HERE}/ticker.c -o libticker.so && "
          f"cc -g -pthread {HERE}/ticker.c -L. -lticker -o ticker")
 TICKER = "env LD_LIBRARY_PATH=. ./ticker"
+HASH = "trace_hash_so_far"
 TOY = 'python3 "$HERE/toy_server.py"'
 
 
@@ -66,7 +67,7 @@ class Cores(Debugged):
             core = self.core_of("./ticker", stopped)
             self.assert_ticker(core["gdb"], ticks)
             self.assertLess(os.stat(core["file"]).st_size, 2 << 20)
-        self.assertEqual(stopped["trace_hash"], self.stop("--until=1.25s")["trace_hash"])
+        self.assertEqual(stopped[HASH], self.stop("--until=1.25s")[HASH])
         self.assertIn("Py_RunMain", self.gdb(self.core_of("python3", stopped)["gdb"], "bt"))
         # A command lets the run go on, so it shows what the writing of the cores has changed.
         later = ("--until=1s", "--exec", "n1", "sleep 1")
@@ -178,7 +179,7 @@ class Exec(Debugged):
         stopped = self.stop("--until=1s", "--exec", "n1", line)
         self.assertEqual((stopped["exec"]["output"], stopped["exec"]["status"]),
                          ("1 blue n1 journal\nbad\n", 3))
-        self.assertEqual(stopped["trace_hash"], self.stop("--until=1s")["trace_hash"])
+        self.assertEqual(stopped[HASH], self.stop("--until=1s")[HASH])
 
     def test_a_signal_shows_what_the_server_logs_and_how_the_run_ends(self):
         self.toy(f"start() {{ echo $$ >$TMPDIR/pid; PYTHONFAULTHANDLER=1 exec {TOY}; }}")

@@ -29,6 +29,9 @@ struct ChildOptions {
   int input = -1;           // becomes its standard input, in place of `channel`
   bool is_on_host = false;  // it also gets the mounts and the host name of `namespaces`
   std::string folder = {};  // in which it starts on a host; empty: ours
+  // Only on simulated hosts; see hosts::Launch.
+  std::string user = {};
+  bool inherits_environment = true;
 };
 
 // A process of ours that cannot outlive us: it dies with its maker, however that dies, and with

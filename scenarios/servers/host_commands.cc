@@ -117,9 +117,12 @@ std::unique_ptr<harness::Command> HostCommands::launch(
       .name = options.output,
       .on_log = std::bind_front(&HostCommands::add_output, this, host, options.output),
       .on_end = std::move(on_end),
-      .on_crash = std::move(on_crash)};
+      .on_crash = std::move(on_crash),
+      .folder = options.folder,
+      .user = options.user,
+      .inherits_environment = options.inherits_environment};
   if (take_remark_) launch.on_remark = std::bind_front(take_remark_, host);
-  if (host.value < scenarios::SimCluster::kFirstClient)
+  if (host.value < scenarios::SimCluster::kFirstClient && options.inherits_environment)
     launch.environment.push_back("TMPDIR=" + harness::host_tmpdir(host));
   launch.command.insert(launch.command.begin(), options.program);
   command->launch(*booted_.at(host)->host, std::move(launch), lines == Lines::kExchanged);

@@ -353,6 +353,7 @@ void fields(V& v, CrashSpec& s) {
 template <class V>
 void fields(V& v, ServerSpec& s) {
   v("launch", s.is_launched, {.doc = "The command is a line of --launch, not a script."});
+  v("compose", s.is_compose, {.doc = "The command is a Compose file, not a script."});
   v("variables", s.variables, {.doc = "NAME=VALUE, unless the environment has that name."});
   v("may_lose_writes", s.may_lose_writes, {.doc = "The server does not promise durability."});
   v("pacing", s.pacing, {.doc = "Each kind of the swarm occurs, one after another."});

@@ -366,6 +366,9 @@ struct ServerSpec {
   std::string setup = {};
   std::string check = {};
   std::optional<CrashSpec> crash = {};
+  bool is_compose = false;  // the word is the path of a Compose file
+  // The nodes that no drawn fault stops or harms. The system sets it; no file has it.
+  std::vector<std::uint32_t> spared = {};
 
   friend bool operator==(const ServerSpec&, const ServerSpec&) = default;
 };

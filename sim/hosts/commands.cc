@@ -14,6 +14,7 @@ namespace plumbline::hosts {
 namespace {
 
 std::vector<std::string> environment_of(const Options& options, const Launch& launch) {
+  if (!launch.inherits_environment) return launch.environment;
   const bool is_complete = std::ranges::any_of(
       options.environment, [](const std::string& one) { return one.starts_with("PATH="); });
   return real::overridden(
@@ -48,12 +49,14 @@ class Commands::Command : public Process {
 
   void start(std::uint64_t salt) {
     const Options& options = owner_->link_.options;
-    send_note(process_note::Launch{.command = id_,
-                                   .salt = salt,
-                                   .words = launch_->command,
-                                   .environment = environment_of(options, *launch_),
-                                   .folder = options.folder,
-                                   .logs_stdout = !launch_->on_output});
+    send_note(
+        process_note::Launch{.command = id_,
+                             .salt = salt,
+                             .words = launch_->command,
+                             .environment = environment_of(options, *launch_),
+                             .folder = launch_->folder.empty() ? options.folder : launch_->folder,
+                             .logs_stdout = !launch_->on_output,
+                             .user = launch_->user});
     if (!launch_->on_output) close_input();
   }
 

@@ -211,8 +211,13 @@ Result<std::shared_ptr<Hosts>> Hosts::open(sim::Simulation& simulation, Options 
   if (options.servers > kServersMax)
     return Error{Errc::kInvalid, std::to_string(options.servers) +
                                      " servers need too many addresses; use at most 253"};
-  const Note request = ToSupervisor::encode(
-      process_note::Open{options.servers, options.view, options.host_folders, options.cores});
+  for (std::int64_t node = std::ssize(options.layouts) + 1; node <= options.servers; ++node) {
+    options.layouts.push_back(
+        {.names = {"n" + std::to_string(node)},
+         .address = programs::supervisor::kSubnet + static_cast<std::uint32_t>(node)});
+  }
+  const Note request = ToSupervisor::encode(process_note::Open{
+      options.servers, options.view, options.host_folders, options.cores, options.layouts});
   const auto run = std::make_shared<Run>(simulation, std::move(options));
   const Note answer = run->supervisor.exchange({request}).back();
   if (ToSimulator::holds<Stopped>(answer))

@@ -14,6 +14,7 @@
 #include "sim/file_call.h"
 #include "sim/frames/frames.h"
 #include "sim/supervisor/core_notes.h"
+#include "sim/supervisor/host_layout.h"
 #include "sim/world.h"
 
 // Simulated nodes on which unchanged programs of Linux run.
@@ -32,6 +33,9 @@ struct Launch {
   std::function<void(const frames::Stack&)> on_crash = {};
   // The supervisor has refused a call, for example. Without this, the text goes to the log.
   std::function<void(const std::string&)> on_remark = {};
+  std::string folder = {};  // in place of Options::folder
+  std::string user = {};    // USER[:GROUP], as numbers or as names of the host; empty: root
+  bool inherits_environment = true;  // otherwise it has only `environment`
 };
 
 // A command with all that it starts, which ends with this object or with its host. Any code may
@@ -85,6 +89,10 @@ struct Options {
   // run. It goes to FileCall::caller, and to TraceDetails::writers.
   bool names_callers = false;
   bool runs_to_an_end = false;  // a test program, and not a server
+  // One for each server, or none: server N is then nN at 192.0.2.N, with the root of the machine.
+  std::vector<programs::supervisor::HostLayout> layouts = {};
+  // A program has written this line to the path for records, in this event of its host.
+  std::function<void(NodeId host, std::string_view line)> on_record = {};
 };
 
 // The supervisor of one run. A Host keeps it alive.

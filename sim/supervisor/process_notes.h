@@ -9,6 +9,7 @@
 #include "sim/frames/frames.h"
 #include "sim/preemption/preemption.h"
 #include "sim/supervisor/core_notes.h"
+#include "sim/supervisor/host_layout.h"
 #include "sim/supervisor/lines.h"
 #include "sim/supervisor/note_encoding.h"
 
@@ -24,6 +25,7 @@ struct Open {
   real::FolderView view;
   std::vector<std::string> host_folders;
   CoreOrder cores = {};
+  std::vector<HostLayout> layouts = {};  // one for each server
 };
 struct BeginStep {
   std::int64_t node;
@@ -49,6 +51,7 @@ struct Launch {
   std::vector<std::string> environment;
   std::string folder;
   bool logs_stdout;
+  std::string user = {};
 };
 struct Input {
   std::uint64_t command;

@@ -50,7 +50,9 @@ struct KernelState {
 // One incarnation of a simulated node. All its commands run in one Program.
 struct Host {
   bool is_server() const { return node >= 1 && node <= servers; }
-  std::string name() const { return is_server() ? "n" + std::to_string(node) : "clients"; }
+  // REQUIRES: is_server().
+  const HostLayout& layout() const { return layouts.at(static_cast<std::size_t>(node - 1)); }
+  std::string name() const { return is_server() ? layout().names.front() : "clients"; }
   template <class ProcessNote>
   void send(const ProcessNote& note) {
     notes.push_back(process_note::ToSimulator::encode(note));
@@ -59,6 +61,7 @@ struct Host {
   std::int64_t node;
   std::int64_t servers;
   std::vector<std::string> host_folders;
+  const std::vector<HostLayout>& layouts;  // of all servers
   Program& program;
   KernelState& kernel;
   std::vector<Note> notes = {};                     // for the simulator, at the end of the step

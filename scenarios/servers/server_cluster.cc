@@ -78,6 +78,7 @@ Status ServerCluster::open_hosts() {
   };
   options.has_unread_damage = [this](NodeId host) { return encounters_->has_unread_damage(host); };
   options.before_file_call = std::bind_front(&ServerCluster::before_file_call, this);
+  options.on_record = std::bind_front(&ServerCluster::take_record, this);
   options.cores = core_order();
   options.on_core = [this](NodeId host, const programs::CoreFile& core) {
     note_core({simulation().name(host), now(), core});

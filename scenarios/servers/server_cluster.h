@@ -189,6 +189,9 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   void lose_power_at(const scenarios::CrashPoint& point);
   void judge_crash_point(scenarios::RunResult& result) const;
 
+  // server_records.cc
+  void take_record(NodeId host, std::string_view line);
+
   void begin_run();
   void watch();
   bool is_awaited(NodeId node) const;

@@ -9,6 +9,7 @@
 #include "nodes/world/log.h"
 #include "real/inputs/variables.h"
 #include "sim/supervisor/environment.h"
+#include "sim/supervisor/sdk_paths.h"
 
 namespace plumbline::hosts {
 namespace {
@@ -53,7 +54,8 @@ class Commands::Command : public Process {
         process_note::Launch{.command = id_,
                              .salt = salt,
                              .words = launch_->command,
-                             .environment = environment_of(options, *launch_),
+                             .environment = real::overridden(environment_of(options, *launch_),
+                                                             programs::supervisor::sdk_variables()),
                              .folder = launch_->folder.empty() ? options.folder : launch_->folder,
                              .logs_stdout = !launch_->on_output,
                              .user = launch_->user});

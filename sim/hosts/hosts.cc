@@ -161,6 +161,9 @@ class SteppedHost : public Host {
   void on(const process_note::SystemCalls& calls) {
     run_->simulation.trace().details()->take_system_calls(world_.self, calls.lines);
   }
+  void on(const process_note::Record& record) {
+    if (run_->options.on_record) run_->options.on_record(world_.self, record.line);
+  }
   void on(const CoreFile& core) { run_->options.on_core(world_.self, core); }
   void on(const sim::Preemption& preemption) {
     sim::OperatingSystem::of(world_).note_preemption(preemption);

@@ -90,6 +90,10 @@ struct Remark {
   std::uint64_t command;
   std::string text;
 };
+// A line that a program has written to the path for records, without its end.
+struct Record {
+  std::string line;
+};
 struct InputRead {
   std::uint64_t command;
   std::int64_t size;
@@ -119,6 +123,6 @@ struct Done {
 
 using ToSimulator =
     Vocabulary<Note::Topic::kProcesses, Root, Output, Log, Remark, InputRead, Ended, MachineFile,
-               SystemCalls, CoreFile, AllStacks, Done, Stopped, sim::Preemption>;
+               SystemCalls, CoreFile, AllStacks, Done, Stopped, Record, sim::Preemption>;
 
 }  // namespace plumbline::programs::supervisor::process_note

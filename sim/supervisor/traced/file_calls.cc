@@ -8,6 +8,7 @@
 
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/linux_numbers.h"
+#include "sim/supervisor/traced/record_streams.h"
 #include "sim/supervisor/traced/transfer.h"
 
 namespace plumbline::programs::supervisor {
@@ -166,13 +167,15 @@ void handle_read(Program& program, Thread& thread, const Call& call) {
 
 void take_output(Program& program, Thread& thread, const Transfer& transfer) {
   constexpr Word kPieceMax = 1 << 20;
-  const bool is_log = transfer.file.kind == FileKind::kStderr;
+  const bool is_log = transfer.file.kind != FileKind::kStdout;
   Word total = 0;
   for (const Buffer& buffer : transfer.buffers) {
     for (Word at = 0; at < buffer.size; at += kPieceMax) {
       std::string piece(std::min(buffer.size - at, kPieceMax), '\0');
       thread.read(buffer.address + at, piece.data(), piece.size());
-      program.pass_output(transfer.file.command, transfer.file.kind, std::move(piece));
+      transfer.file.kind == FileKind::kRecords
+          ? add_to_records(program, transfer.file, piece)
+          : program.pass_output(transfer.file.command, transfer.file.kind, std::move(piece));
     }
     total += buffer.size;
   }
@@ -185,7 +188,8 @@ void take_output(Program& program, Thread& thread, const Transfer& transfer) {
 void handle_write(Program& program, Thread& thread, const Call& call) {
   const Transfer transfer = transfer_of(program, thread, call, true);
   const FileKind kind = transfer.file.kind;
-  if (!transfer.flags && (kind == FileKind::kStdout || kind == FileKind::kStderr))
+  const bool is_record = kind == FileKind::kRecords && program.host != nullptr;
+  if (!transfer.flags && (kind == FileKind::kStdout || kind == FileKind::kStderr || is_record))
     return take_output(program, thread, transfer);
   move_bytes(program, thread, transfer);
 }

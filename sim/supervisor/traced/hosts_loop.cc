@@ -22,6 +22,7 @@
 #include "sim/supervisor/traced/file_model.h"
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/namespaces.h"
+#include "sim/supervisor/traced/record_streams.h"
 #include "sim/supervisor/traced/sockets/socket_model.h"
 #include "sim/supervisor/traced/stacks.h"
 
@@ -198,6 +199,7 @@ int serve_hosts(const Open& open) {
   try {
     CoreDumper cores(open.cores);
     leave_machine(open.servers);
+    create_sdk_folder();
     show_checkout(open.view);
     AllHosts hosts(open, cores);
     send_notes(STDIN_FILENO, {ToSimulator::encode(process_note::Done{})});

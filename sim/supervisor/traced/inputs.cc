@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "nodes/base/assert.h"
+#include "sim/supervisor/sdk_paths.h"
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/host.h"
 
@@ -22,8 +23,8 @@ bool is_below(const std::string& path, const std::string& folder) {
 bool is_of_machine(const Program& program, const std::string& path) {
   if (path.starts_with("/dev/shm/") || path.starts_with("/run/media/")) return true;
   if (is_below(path, "/proc") || is_below(path, "/sys") || is_below(path, "/dev")) return false;
-  return program.host == nullptr ||
-         (!is_below(path, "/run") && std::ranges::count(kNameFiles, path) == 0);
+  return program.host == nullptr || (!is_below(path, "/run") && !names_sdk_library(path) &&
+                                     std::ranges::count(kNameFiles, path) == 0);
 }
 
 void add_input(Program& program, const std::string& path) {

@@ -12,6 +12,7 @@
 #include <initializer_list>
 
 #include "nodes/base/parse_number.h"
+#include "sim/supervisor/sdk_paths.h"
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/linux_numbers.h"
 
@@ -38,6 +39,7 @@ std::filesystem::path link_to_folder(const Thread& thread, int folder) {
 Path translate_path(const Program& program, const Thread& thread, const std::string& given) {
   // Runtimes would size their heaps by the container's use of memory, which changes.
   fail_unless(!given.starts_with("/sys/fs/cgroup/"), ENOENT);
+  if (program.host != nullptr && names_sdk_library(given)) return {given, kSdkLibraryPath};
   if (!given.starts_with("/proc/")) return {given, given};
   Path path{given, "/proc"};
   for (const std::string part : std::filesystem::path(given.substr(6))) {

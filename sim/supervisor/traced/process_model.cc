@@ -8,6 +8,7 @@
 #include "nodes/base/assert.h"
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/host.h"
+#include "sim/supervisor/traced/record_streams.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -45,6 +46,8 @@ class ProcessModel : public Model {
       return true;
     }
     if (call.number == SYS_chdir) return false;
+    if (open_records(thread, path, call.number == SYS_creat ? O_WRONLY : call.int_arg(index + 1)))
+      return true;
     refuse_named_pipe(thread, AT_FDCWD, path);
     return false;
   }

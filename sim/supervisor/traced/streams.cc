@@ -27,8 +27,9 @@ FileKind classify(const std::string& path, const struct stat& file) {
   if (S_ISREG(file.st_mode) && file.st_size > 0) return FileKind::kNeverBlocks;
   if (S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode)) return FileKind::kMayBlock;
   std::error_code error;
-  const bool has_signals = std::filesystem::read_symlink(path, error) == "anon_inode:[signalfd]";
-  return has_signals ? FileKind::kSignals : FileKind::kMayBlock;
+  const std::string name = std::filesystem::read_symlink(path, error);
+  if (name.starts_with(std::string("/memfd:") + kNameOfRecords)) return FileKind::kRecords;
+  return name == "anon_inode:[signalfd]" ? FileKind::kSignals : FileKind::kMayBlock;
 }
 
 }  // namespace
@@ -59,6 +60,7 @@ OpenFile Streams::look_up(pid_t thread, int descriptor) const {
   if (::stat(path.c_str(), &file) != 0) return {};
   OpenFile found{classify(path, file), S_ISFIFO(file.st_mode) ? file.st_ino : 0,
                  S_ISSOCK(file.st_mode) ? file.st_ino : 0};
+  if (found.kind == FileKind::kRecords) found.records = file.st_ino;
   for (const auto& [command, streams] : standard) {
     if (const auto kind = streams.kind_of(file)) found = {*kind, file.st_ino, 0, command};
   }

@@ -18,7 +18,18 @@ namespace plumbline::programs::supervisor {
 
 using CommandId = std::uint64_t;  // a Maelstrom node has only the command 0
 
-enum class FileKind { kStdin, kStdout, kStderr, kRandom, kNeverBlocks, kMayBlock, kSignals };
+enum class FileKind {
+  kStdin,
+  kStdout,
+  kStderr,
+  kRandom,
+  kNeverBlocks,
+  kMayBlock,
+  kSignals,
+  kRecords
+};
+// Of each file that record_streams.h creates.
+inline constexpr const char* kNameOfRecords = "plumbline-records";
 
 struct OpenFile {
   FileKind kind = FileKind::kMayBlock;
@@ -26,6 +37,7 @@ struct OpenFile {
   ino_t pipe = 0;
   ino_t socket = 0;
   CommandId command = 0;  // of a standard stream
+  ino_t records = 0;      // names the stream of kRecords
 };
 
 // A command's stdin, stdout and stderr. All are pipes, so that the program can poll and duplicate
@@ -71,6 +83,7 @@ class Streams {
   void forget_files();
 
   std::map<CommandId, StandardStreams> standard;
+  std::map<ino_t, std::string> unfinished_records;
 
  private:
   mutable std::map<std::pair<pid_t, int>, OpenFile> known_;

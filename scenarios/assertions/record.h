@@ -1,0 +1,45 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "nodes/base/time.h"
+
+// The lines of JSON that programs write by the convention of Antithesis.
+namespace plumbline::assertions {
+
+struct Assertion {
+  enum class Type { kAlways, kSometimes, kReachability };
+
+  std::string id;
+  Type type = Type::kAlways;
+  bool must_hit = true;
+  bool is_hit = true;  // otherwise the record only declares the assertion
+  bool condition = false;
+  std::string location = {};  // "main.go:12"; may be empty
+  std::string details = {};   // JSON, perhaps cut short; may be empty
+
+  // Whether this record fails its run.
+  bool fails() const {
+    return is_hit &&
+           (type == Type::kAlways ? !condition : type == Type::kReachability && !must_hit);
+  }
+};
+struct SetupComplete {};
+struct StopFaults {
+  Duration duration;
+};
+// Guidance, the version of an SDK, or an event of the program.
+struct OtherEvent {
+  std::string name;
+};
+struct Malformed {
+  std::string problem;  // what is wrong, and what to write
+};
+
+using Record = std::variant<Assertion, SetupComplete, StopFaults, OtherEvent, Malformed>;
+
+Record parse_record(std::string_view line);
+
+}  // namespace plumbline::assertions

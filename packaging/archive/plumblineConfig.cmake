@@ -18,7 +18,8 @@ function(_plumbline_add_targets)
   file(GLOB_RECURSE tripwire "${root}/lib/plumbline/*.o")
   # With our libstdc++, because that of the system may be too old for the modules.
   file(GLOB shared "${root}/lib/plumbline/*.so*")
-  list(FILTER shared INCLUDE REGEX "/lib(absl|boost|dw|fmt|protobuf|sqlite|stdc|utf8)[^/]*$")
+  list(FILTER shared INCLUDE REGEX
+    "/lib(absl|archive|boost|dw|fmt|nettle|protobuf|sqlite|stdc|utf8)[^/]*$")
 
   add_library(plumbline::checker INTERFACE IMPORTED)
   target_compile_features(plumbline::checker INTERFACE cxx_std_20)

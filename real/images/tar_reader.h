@@ -1,0 +1,66 @@
+#pragma once
+
+#include <nettle/sha2.h>
+
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "real/images/file_table.h"
+
+struct archive;
+
+namespace plumbline::images {
+
+// Thrown for a fault of the image. Trouble with the cache is a std::system_error.
+struct BadImage {
+  explicit BadImage(std::string its_cause, std::string its_remedy = "save it again")
+      : cause(std::move(its_cause)), remedy(std::move(its_remedy)) {}
+
+  std::string cause;
+  std::string remedy;
+};
+
+// "sha256:...".
+std::string digest_of(std::string_view bytes);
+
+struct TarEntry {
+  std::string path;
+  FileFacts facts;  // without a number
+  std::int64_t size;
+  std::string target;  // of a link
+  bool is_hard_link;
+};
+
+// Reads a tar file once, also a compressed one. All functions throw.
+class TarReader {
+ public:
+  // Without `has_digest`, the reader can seek past the entries that nobody reads.
+  TarReader(const std::filesystem::path& file, bool has_digest);
+  TarReader(const TarReader&) = delete;
+  TarReader& operator=(const TarReader&) = delete;
+
+  std::optional<TarEntry> next();
+  // These two take the bytes of the present entry.
+  std::string read();
+  void copy_to(const std::filesystem::path& file);
+  // Of the whole file, without its compression. REQUIRES: `has_digest`.
+  std::string finish_digest();
+
+ private:
+  using Archive = std::unique_ptr<archive, int (*)(archive*)>;
+
+  long read_plain(const void** bytes);
+  [[noreturn]] void refuse() const;
+
+  Archive plain_;  // the file without its compression, which `tar_` reads for a digest
+  Archive tar_;
+  bool has_ended_ = false;
+  sha256_ctx hash_{};
+  std::string buffer_;
+};
+
+}  // namespace plumbline::images

@@ -31,6 +31,19 @@ bool is_of_c_runtime(std::string_view module) {
       [&](const char* prefix) { return module.starts_with(prefix); });
 }
 
+bool is_own(const Place& place) {
+  return !place.function.empty() && !is_of_c_runtime(place.module) &&
+         !frames::is_library_function(short_name(place.function));
+}
+
+std::string function_at(Dwfl_Module* module, std::uint64_t address) {
+  GElf_Off within = 0;
+  GElf_Sym symbol{};
+  const char* const name =
+      dwfl_module_addrinfo(module, address, &within, &symbol, nullptr, nullptr, nullptr);
+  return name != nullptr && within < symbol.st_size ? demangled(name) : "";
+}
+
 int add_resumption(Dwfl_Frame* frame, void* found) {
   auto& stack = *static_cast<std::vector<Resumption>*>(found);
   Dwarf_Addr address = 0;
@@ -87,11 +100,24 @@ Place Symbols::place_of(std::uint64_t address) const {
   Dwarf_Addr bias = 0;
   if (dwfl_module_getelf(module, &bias) == nullptr) bias = start;
   Place place{std::filesystem::path(path).filename(), address - bias};
-  GElf_Off within = 0;
-  GElf_Sym symbol{};
-  const char* const name =
-      dwfl_module_addrinfo(module, address, &within, &symbol, nullptr, nullptr, nullptr);
-  if (name != nullptr && within < symbol.st_size) place.function = demangled(name);
+  // The library reads all symbols for each address.
+  const auto [known, is_new] = known_functions_.try_emplace({path, place.offset});
+  if (is_new) known->second = function_at(module, address);
+  place.function = known->second;
+  return place;
+}
+
+Place Symbols::place_with_caller(pid_t thread, const Registers& registers) {
+  Place place = place_of(thread, registers.back());
+  if (is_own(place) || place.module.empty()) return place;
+  place.function = short_name(place.function);
+  for (const Resumption& frame : unwind(thread, registers)) {
+    const Place caller = frame.follows_call ? place_of(frame.address - 1) : Place();
+    if (!is_own(caller)) continue;
+    place.function +=
+        (place.function.empty() ? "a callee of " : ", a callee of ") + short_name(caller.function);
+    break;
+  }
   return place;
 }
 

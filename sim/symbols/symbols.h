@@ -47,6 +47,9 @@ class Symbols {
   ~Symbols();
 
   Place place_of(pid_t thread, std::uint64_t address);
+  // Of the next instruction. In a library's function, or in one without a name, `function` also has
+  // the nearest own one on the stack: "memcpy, a callee of append".
+  Place place_with_caller(pid_t thread, const Registers& registers);
   // The innermost function is first. The list ends where the stack cannot be read.
   std::vector<Resumption> unwind(pid_t thread, const Registers& registers);
   // With a frame for each inlined function. REQUIRES: the last call of unwind() has returned them.
@@ -63,6 +66,8 @@ class Symbols {
   // For the callbacks of the library, during unwind().
   pid_t thread_ = 0;
   Registers registers_{};
+  // By the path of a module, and the offset there.
+  mutable std::map<std::pair<std::string, std::uint64_t>, std::string> known_functions_;
   std::map<std::pair<std::string, std::uint64_t>, std::vector<frames::Frame>> known_frames_;
 };
 

@@ -47,24 +47,9 @@ std::optional<int> Preempter::run(Program& program, Thread& thread, int signal) 
   return run_to_next_stop(program, thread, 0);
 }
 
-// A stripped library still names the functions that it exports.
-std::string Preempter::name_of_function(Program& program, const Thread& thread,
-                                        const symbols::Place& place) {
-  if (!place.function.empty() || place.module.find(".so") == std::string::npos)
-    return place.function;
-  for (const symbols::Resumption& frame : unwind(program, thread, thread.registers())) {
-    if (!frame.follows_call) continue;
-    const symbols::Place caller = symbols_.place_of(thread.tid(), frame.address - 1);
-    if (caller.module != place.module) break;
-    if (!caller.function.empty()) return "a callee of " + caller.function;
-  }
-  return {};
-}
-
 void Preempter::preempt(Program& program, Thread& thread, const Walk& walk) {
-  const symbols::Place place = symbols_.place_of(thread.tid(), thread.registers().rip);
-  preemptions_.push_back(
-      {walk.id(), thread.id, walk.hold(), place.text(), name_of_function(program, thread, place)});
+  const symbols::Place place = place_of(program, thread);
+  preemptions_.push_back({walk.id(), thread.id, walk.hold(), place.text(), place.function});
   program.scheduler.hold(walk.hold());
   thread.sequel = walk.sequel();
 }

@@ -1,13 +1,11 @@
 #pragma once
 
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
 #include "sim/preemption/preemption.h"
 #include "sim/supervisor/preemption_plan.h"
-#include "sim/symbols/symbols.h"
 
 namespace plumbline::programs::supervisor {
 
@@ -25,10 +23,8 @@ class Preempter {
 
  private:
   void preempt(Program& program, Thread& thread, const Walk& walk);
-  std::string name_of_function(Program& program, const Thread& thread, const symbols::Place& place);
 
   PreemptionPlan plan_;
-  symbols::Symbols symbols_;
   std::vector<sim::Preemption> preemptions_;
 };
 

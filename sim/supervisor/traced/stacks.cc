@@ -37,10 +37,9 @@ symbols::Symbols& symbols_for(const Thread& thread) {
   return by_executable[executable];
 }
 
-std::vector<symbols::Resumption> unwind_with(symbols::Symbols& symbols, const Thread& thread,
-                                             const user_regs_struct& r) {
-  return symbols.unwind(thread.tid(), {r.rax, r.rdx, r.rcx, r.rbx, r.rsi, r.rdi, r.rbp, r.rsp, r.r8,
-                                       r.r9, r.r10, r.r11, r.r12, r.r13, r.r14, r.r15, r.rip});
+symbols::Registers in_dwarf_order(const user_regs_struct& r) {
+  return {r.rax, r.rdx, r.rcx, r.rbx, r.rsi, r.rdi, r.rbp, r.rsp, r.r8,
+          r.r9,  r.r10, r.r11, r.r12, r.r13, r.r14, r.r15, r.rip};
 }
 
 // A mutex of glibc has the id of its owner after two integers.
@@ -140,7 +139,8 @@ frames::Stacks dump_of(Program& program, ThreadId process, int signal) {
 std::vector<symbols::Resumption> unwind(Program& program, const Thread& thread,
                                         const user_regs_struct& registers) {
   std::vector<symbols::Resumption> stack;
-  program.children.do_aside([&] { stack = unwind_with(symbols_for(thread), thread, registers); });
+  program.children.do_aside(
+      [&] { stack = symbols_for(thread).unwind(thread.tid(), in_dwarf_order(registers)); });
   return stack;
 }
 
@@ -149,9 +149,17 @@ std::vector<frames::Frame> frames_of(Program& program, const Thread& thread,
   std::vector<frames::Frame> all;
   program.children.do_aside([&] {
     symbols::Symbols& symbols = symbols_for(thread);
-    all = symbols.frames_of(unwind_with(symbols, thread, registers));
+    all = symbols.frames_of(symbols.unwind(thread.tid(), in_dwarf_order(registers)));
   });
   return all;
+}
+
+symbols::Place place_of(Program& program, const Thread& thread) {
+  symbols::Place place;
+  program.children.do_aside([&] {
+    place = symbols_for(thread).place_with_caller(thread.tid(), in_dwarf_order(thread.registers()));
+  });
+  return place;
 }
 
 std::string title_of(const Thread& thread) {

@@ -19,6 +19,7 @@ std::vector<symbols::Resumption> unwind(Program& program, const Thread& thread,
                                         const user_regs_struct& registers);
 std::vector<frames::Frame> frames_of(Program& program, const Thread& thread,
                                      const user_regs_struct& registers);
+symbols::Place place_of(Program& program, const Thread& thread);
 // thread "worker" (5000123)
 std::string title_of(const Thread& thread);
 

@@ -4,7 +4,6 @@ races_test.py PROGRAMS TINY_STORE TINY_RACES [CLASS].
 Each race is a function of races.cc. Its correct twin is the same function without the switch."""
 
 import json
-import re
 import subprocess
 import sys
 import unittest
@@ -86,9 +85,9 @@ class Short(Races):
         self.assertEqual(results[-1]["verdict"], "violation")
         run = self.place.path / "out" / results[-1]["run"]
         self.assertEqual(self.plumbline("shrink", run, "--jobs=1"), 0, self.output)
-        place = r"at (.*(race_of_threads|to_string|to_chars|string).*\+0x[0-9a-f]+\))"
-        function = re.search("it preempts " + place, self.output)[1].split("(")[0]
-        self.assertIn(function.split("<")[0], (run / "shrunk/report.html").read_text("utf-8"))
+        place = r"at .*race_of_threads.*\+0x[0-9a-f]+\)"
+        self.assertRegex(self.output, "it preempts " + place)
+        self.assertRegex((run / "shrunk/report.html").read_text("utf-8"), place)
         self.plumbline("replay", run / "shrunk.json")
         self.assertRegex(self.output, r"(?m)^1 preemption " + place)
         self.assertRegex(self.output, r"thread \d+ is preempted for .* at \S+\+0x\w+")

@@ -109,8 +109,9 @@ Place Symbols::place_of(std::uint64_t address) const {
 
 Place Symbols::place_with_caller(pid_t thread, const Registers& registers) {
   Place place = place_of(thread, registers.back());
-  if (is_own(place) || place.module.empty()) return place;
+  const bool needs_caller = !is_own(place) && !place.module.empty();
   place.function = short_name(place.function);
+  if (!needs_caller) return place;
   for (const Resumption& frame : unwind(thread, registers)) {
     const Place caller = frame.follows_call ? place_of(frame.address - 1) : Place();
     if (!is_own(caller)) continue;

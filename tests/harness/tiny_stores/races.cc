@@ -64,6 +64,16 @@ std::string opposite_orders() {
   return std::to_string((*counter)++);
 }
 
+// Most seeds find this one, because its window follows a system call. Most of it is in the library.
+std::string wide_race() {
+  std::this_thread::yield();
+  const long id = *counter;
+  std::string text;
+  for (int i = 0; i < 20; ++i) text = std::to_string(id);
+  *counter = id + 1;
+  return text;
+}
+
 using Generator = std::string (*)();
 
 void converse(int peer, Generator generate) {
@@ -115,7 +125,8 @@ int main(int count, char** words) {
   const std::map<std::string, Generator> races = {{"race_of_threads", race_of_threads},
                                                   {"race_of_processes", race_of_processes},
                                                   {"check_then_act", check_then_act},
-                                                  {"opposite_orders", opposite_orders}};
+                                                  {"opposite_orders", opposite_orders},
+                                                  {"wide_race", wide_race}};
   if (count != 4 || !races.contains(words[2])) {
     std::fputs("usage: tiny_races serve|node RACE wrong|right\n", stderr);
     return 2;

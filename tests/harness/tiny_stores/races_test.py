@@ -81,11 +81,12 @@ class Short(Races):
         self.check_correct_twins(1)
 
     def test_the_race_of_a_node_is_shrunk_to_one_preemption_and_named(self):
-        results = self.node("wrong", "--faults=preempt", "--rate=30", "--time=1", seeds=300)
+        results = self.sim(f"--bin={given.tiny_races} node wide_race wrong", "--faults=preempt",
+                           "--rate=30", "--time=1", seeds=300)
         self.assertEqual(results[-1]["verdict"], "violation")
         run = self.place.path / "out" / results[-1]["run"]
         self.assertEqual(self.plumbline("shrink", run, "--jobs=1"), 0, self.output)
-        place = r"at .*race_of_threads.*\+0x[0-9a-f]+\)"
+        place = r"at .*wide_race.*\+0x[0-9a-f]+\)"
         self.assertRegex(self.output, "it preempts " + place)
         self.assertRegex((run / "shrunk/report.html").read_text("utf-8"), place)
         self.plumbline("replay", run / "shrunk.json")

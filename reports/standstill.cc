@@ -65,7 +65,7 @@ class RepetitionCounter {
   bool counts(std::uint32_t node, std::int64_t time_ns) {
     now_ns_ = time_ns;
     end_ns_ = std::max(end_ns_, time_ns);
-    return node != 0 && time_ns > from_ns_ && !trace_.node_name(node).starts_with('c');
+    return node != 0 && time_ns > from_ns_ && !is_name_of_client(trace_.node_name(node));
   }
 
   void add(Rank rank, std::uint32_t node, std::string kind, const std::string& text) {

@@ -111,6 +111,11 @@ std::string Trace::name_of(const TraceRecord& record) const {
   return kind == kinds.end() ? fmt::format("kind {:016x}", record.kind) : kind->second.name;
 }
 
+bool is_name_of_client(std::string_view name) {
+  return name.size() > 1 && name[0] == 'c' &&
+         name.find_first_not_of("0123456789", 1) == std::string::npos;
+}
+
 std::string Trace::node_name(std::uint32_t node) const {
   if (node == 0) return "world";
   const auto named = nodes.find(node);

@@ -90,6 +90,9 @@ struct TraceCall {
 
 // A trace describes itself: its first line says what the kinds in it mean, so that it can be read
 // without the program that wrote it.
+// "c1", but not a service such as "cache".
+bool is_name_of_client(std::string_view name);
+
 struct Trace {
   std::string seed;
   std::string hash;         // Of all records of the run, 16 hexadecimal digits.

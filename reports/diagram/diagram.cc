@@ -14,11 +14,6 @@
 namespace plumbline::reports {
 namespace {
 
-bool is_name_of_client(const std::string& name) {
-  return name.size() > 1 && name[0] == 'c' &&
-         name.find_first_not_of("0123456789", 1) == std::string::npos;
-}
-
 class DiagramBuilder {
  public:
   explicit DiagramBuilder(const RunFiles& run) : run_(run), trace_(run.trace) {}

@@ -92,8 +92,8 @@ class MessageFinder {
     if (name == "stream.chunk") {
       message.sent = place_of_write(record, arrival, *before);
       // The bar of an operation names the calls of a client.
-      const bool has_client = trace_.node_name(record.node).starts_with('c') ||
-                              trace_.node_name(arrival.sender).starts_with('c');
+      const bool has_client = is_name_of_client(trace_.node_name(record.node)) ||
+                              is_name_of_client(trace_.node_name(arrival.sender));
       const std::string call = has_client ? "" : trace_.call_of(record);
       message.arrow.label = message.arrow.kind =
           call.empty() ? counted(record.numbers[2], "byte") : call;

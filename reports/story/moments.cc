@@ -49,7 +49,7 @@ class MomentBuilder {
     if (const auto found = find(event.event, node, records)) return *found;
     Moment moment{.event = event.event, .time_ns = event.time_ns, .node = node};
     const auto name = trace_.nodes.find(node);
-    moment.is_client = name != trace_.nodes.end() && name->second.starts_with('c');
+    moment.is_client = name != trace_.nodes.end() && is_name_of_client(name->second);
     if (moments_.size() > firsts_.back()) {
       moment.cause = firsts_.back();
     } else if (event.scheduled_by < event.event) {

@@ -225,7 +225,9 @@ Result<ServerRun::Plan> ServerRun::plan(const harness::ServerFile& file,
   // Without leader(), nothing ends the wait early.
   const std::int64_t failover_ms =
       std::min(ms, kDefaultSeconds * 1000) * (file.knows_leader() ? 6 : 3) / 2;
-  pacing.await_failover_ms = whole_ms(declared.failover_within.value_or(milliseconds(failover_ms)));
+  const bool has_leader = file.services().empty() || file.knows_leader();
+  pacing.await_failover_ms =
+      whole_ms(declared.failover_within.value_or(milliseconds(has_leader ? failover_ms : 0)));
   return Plan{std::move(scenario), std::move(kinds), pacing};
 }
 

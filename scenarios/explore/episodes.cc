@@ -5,6 +5,7 @@
 #include <string>
 
 #include "scenarios/explore/occasional_faults.h"
+#include "scenarios/explore/service_faults.h"
 #include "scenarios/explore/swarm.h"
 #include "scenarios/explore/swarm_faults.h"
 #include "scenarios/spec/fault_kinds.h"
@@ -27,6 +28,8 @@ Scenario draw_paced(Scenario scenario, KeyedRandom& random) {
     kinds.push_back({.kind = FaultKind::kOwn, .only = name});
   scenario = with_paced_faults(std::move(scenario), kinds, *server.pacing, server.knows_leader,
                                random.seed());
+  if (has_services(scenario) || !server.spared.empty()) aim_at_services(scenario, random);
+  if (exposed_nodes(scenario).empty()) return scenario;
   add_occasional_faults(scenario, random);
   add_crashes_at_calls(scenario, random);
   return scenario;

@@ -1,10 +1,11 @@
 #include "scenarios/explore/occasional_faults.h"
 
 #include <algorithm>
-#include <numeric>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "scenarios/explore/service_faults.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 
@@ -79,8 +80,8 @@ bool is_occasionally_on(FaultKind kind, std::uint64_t seed) {
 void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
   const ServerSpec& server = *drawn.program->server;
   const Pacing& pacing = *server.pacing;
-  const auto nodes = static_cast<std::uint64_t>(drawn.cluster.nodes.low);
-  const auto node = static_cast<std::uint32_t>(1 + random.below(occasional_key("node"), nodes));
+  const std::vector<std::uint32_t> nodes = exposed_nodes(drawn);
+  const std::uint32_t node = nodes[random.below(occasional_key("node"), nodes.size())];
   Duration end;
   std::uint32_t id = 0;
   for (const Fault& fault : drawn.faults) {
@@ -130,10 +131,11 @@ void add_crashes_at_calls(Scenario& drawn, KeyedRandom& random) {
     id = std::max(id, fault.id);
     fault.insists = fault.insists || fault.kind == kCrashAtCall;
   }
-  std::vector<std::uint32_t> all(static_cast<std::size_t>(drawn.cluster.nodes.low));
-  std::iota(all.begin(), all.end(), 1);
+  const std::vector<std::uint32_t> all = exposed_nodes(drawn);
   std::vector<Fault> added;
   for (const auto& [only, seeds, faults] : kPlaces) {
+    // Entrypoints are written for a setup without faults, like the function `setup` of a script.
+    if (std::string_view(only) == kInFirstStart && drawn.program->server->is_compose) continue;
     for (int i = 0; i < faults && (is_named || is_on(only, random.seed(), seeds)); ++i) {
       const Key key = occasional_key("fault").with(++id);
       added.push_back(

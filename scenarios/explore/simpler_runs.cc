@@ -8,6 +8,7 @@
 
 #include "scenarios/explore/course_cuts.h"
 #include "scenarios/explore/futures.h"
+#include "scenarios/explore/service_faults.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/workload/generated_client.h"
@@ -52,7 +53,8 @@ void add_shorter(Variants& variants, const RunFile& run, Duration failed_at) {
 // Leaves the run as it is if a majority of the remaining nodes might be lost: that would be another
 // failure, and one that the store need not survive.
 void keep_nodes(RunFile& run, std::int64_t nodes) {
-  if (nodes < kNodesMin || run.scenario.cluster.spares.low > 0) return;
+  if (nodes < kNodesMin || run.scenario.cluster.spares.low > 0 || has_services(run.scenario))
+    return;
   RunFile next = run;
   next.scenario.cluster.nodes = nodes;
   std::set<std::uint32_t> emptied;

@@ -84,6 +84,12 @@ class SimMoments final : public Moments, private sim::Interceptor {
 
   bool is_store(NodeId node) const { return node && node.value <= stores_; }
 
+  bool is_spared(NodeId node) const {
+    const Scenario& scenario = cluster_.scenario();
+    return scenario.has_server() &&
+           std::ranges::count(scenario.program->server->spared, node.value) > 0;
+  }
+
   Occurrence count(sim::Attempts& counts, std::string_view name) {
     return {name, counts.next(hash_name(name)) + 1};
   }
@@ -132,7 +138,7 @@ class SimMoments final : public Moments, private sim::Interceptor {
   void reached(NodeId node, std::string_view probe) override {
     // The probe of a client counts for its server.
     if (!is_store(node)) node = peers_[node];
-    if (!node) return;
+    if (!node || is_spared(node)) return;
     const Occurrence one = count(probes_, probe);
     if (holds_.waits_for(Cue::Type::kProbe, node) &&
         random_.chance(one.key("moment.is_cue", 0), kProbeCuePpm / one.number)) {

@@ -71,6 +71,19 @@ class HostCommand final : public harness::Command {
 
 }  // namespace
 
+hosts::Launch launch_of(NodeId host, const harness::ChildOptions& options) {
+  hosts::Launch launch{.command = options.arguments,
+                       .environment = options.environment,
+                       .name = options.output,
+                       .folder = options.folder,
+                       .user = options.user,
+                       .inherits_environment = options.inherits_environment};
+  if (host.value < scenarios::SimCluster::kFirstClient && options.inherits_environment)
+    launch.environment.push_back("TMPDIR=" + harness::host_tmpdir(host));
+  launch.command.insert(launch.command.begin(), options.program);
+  return launch;
+}
+
 class HostCommands::Booted final : public Node {
  public:
   Booted(HostCommands& commands, World& its_world)
@@ -111,20 +124,11 @@ std::unique_ptr<harness::Command> HostCommands::launch(
     add_output(host, options.output, "the host is down\n");
     return command;
   }
-  hosts::Launch launch{
-      .command = options.arguments,
-      .environment = options.environment,
-      .name = options.output,
-      .on_log = std::bind_front(&HostCommands::add_output, this, host, options.output),
-      .on_end = std::move(on_end),
-      .on_crash = std::move(on_crash),
-      .folder = options.folder,
-      .user = options.user,
-      .inherits_environment = options.inherits_environment};
+  hosts::Launch launch = launch_of(host, options);
+  launch.on_log = std::bind_front(&HostCommands::add_output, this, host, options.output);
+  launch.on_end = std::move(on_end);
+  launch.on_crash = std::move(on_crash);
   if (take_remark_) launch.on_remark = std::bind_front(take_remark_, host);
-  if (host.value < scenarios::SimCluster::kFirstClient && options.inherits_environment)
-    launch.environment.push_back("TMPDIR=" + harness::host_tmpdir(host));
-  launch.command.insert(launch.command.begin(), options.program);
   command->launch(*booted_.at(host)->host, std::move(launch), lines == Lines::kExchanged);
   return command;
 }

@@ -15,6 +15,9 @@ namespace plumbline::servers {
 // The node for the commands that run beside the clients.
 inline constexpr NodeId kScriptNode{998};
 
+// Without callbacks.
+hosts::Launch launch_of(NodeId host, const harness::ChildOptions& options);
+
 // The commands of a script, on simulated hosts. Their logs stay in memory.
 class HostCommands final : public harness::Commands {
  public:

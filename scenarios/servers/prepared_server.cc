@@ -16,6 +16,7 @@
 #include "scenarios/programs/settle.h"
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/servers/host_commands.h"
+#include "scenarios/servers/service_hosts.h"
 #include "scenarios/servers/variables.h"
 #include "sim/hosts/trial_boot.h"
 
@@ -107,10 +108,12 @@ Result<std::string> script_for_launch(std::string line,
 
 }  // namespace
 
-harness::ChildOptions PreparedServer::command(NodeId node, const std::string& commands) const {
-  return {.program = harness::ServerFile::kShell,
-          .arguments = file.arguments(addresses, node, commands),
-          .output = "nodes/" + scenarios::name_of(node) + ".log"};
+harness::ChildOptions PreparedServer::command(NodeId node, const std::string& commands,
+                                              const std::vector<std::string>& variables) const {
+  harness::ChildOptions options = file.commands_on(addresses, node, commands);
+  options.output = log_of(node);
+  options.environment.insert(options.environment.end(), variables.begin(), variables.end());
+  return options;
 }
 
 Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
@@ -147,6 +150,8 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
   server.hosts.host_folders = server.file.declared().host_folders;
   if (!reading.text)
     server.inputs[std::filesystem::path(path).lexically_normal()] = real::hash_input(path);
+  if (const Status placed = place_services(server); !placed)
+    return Error{Errc::kInvalid, path + " " + placed.error().detail};
   return server;
 }
 
@@ -154,9 +159,10 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
 void run_setup(PreparedServer& server) {
   std::map<NodeId, harness::ChildOptions> setups;
   for (const scenarios::Server& one : server.addresses) {
+    if (server.file.container_of(one.node) != nullptr) return;
     setups[one.node] =
-        server.command(one.node, harness::kSetUp + std::string("\n[ -z \"$(ls $TMPDIR)\" ]"));
-    setups[one.node].environment = harness::member_variables(server.addresses, one.node);
+        server.command(one.node, harness::kSetUp + std::string("\n[ -z \"$(ls $TMPDIR)\" ]"),
+                       harness::member_variables(server.addresses, one.node));
   }
   Errands errands;
   if (!errands.run(server.hosts, setups, server.file.declared().start_within)) return;

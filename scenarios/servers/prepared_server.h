@@ -27,7 +27,10 @@ struct PreparedServer {
   // Hashes of what the programs have got from the machine so far: files, and variables.
   std::map<std::string, std::uint64_t> inputs = {};
 
-  harness::ChildOptions command(NodeId node, const std::string& commands) const;
+  std::string log_of(NodeId node) const { return "nodes/" + file.name_of(node) + ".log"; }
+  // Of the script, for the node's host.
+  harness::ChildOptions command(NodeId node, const std::string& commands,
+                                const std::vector<std::string>& variables) const;
 };
 
 // Reads the script on a simulated host, and completes the variables of the scenario's program.

@@ -89,7 +89,7 @@ Status ServerCluster::open_hosts() {
       *hosts,
       [this](NodeId host, const std::string& log, const std::string& line) {
         const std::string name = std::filesystem::path(log).stem();
-        if (name.substr(0, name.find('.')) == scenarios::name_of(host))
+        if ((name + ".").starts_with(file().name_of(host) + "."))
           harness::judge_log_line(file().declared(), name, line, recorder());
       },
       [this](NodeId host, const std::string& text) {
@@ -151,13 +151,25 @@ std::unique_ptr<Node> ServerCluster::make_node(World& world) {
   state.crash.clear();
   state.log_begins = log_of(node).size();
   begin_counting(node);
+  state.server.reset();
+  launch_if_due(node);
+  return host;
+}
+
+// A container may have to wait for others. Its host is up meanwhile, and after its work.
+void ServerCluster::launch_if_due(NodeId node) {
+  NodeState& state = nodes_state_.at(node);
+  if (state.server || !script_->lifecycles().may_start(node)) return;
+  script_->lifecycles().note_start(node);
+  const harness::Container* const container = file().container_of(node);
   harness::ChildOptions command =
-      server_->command(node, std::string(harness::kSetUp) + harness::kStart);
-  command.environment = script_->variables_of(node);
+      container != nullptr ? file().program_on(server_->addresses, node, container->command)
+                           : server_->command(node, std::string(harness::kSetUp) + harness::kStart,
+                                              script_->variables_of(node));
+  command.output = server_->log_of(node);
   state.server = commands_->launch(
       node, command, harness::Commands::Lines::kLogged, [this, node] { server_ended(node); },
       [&state](const frames::Stack& stack) { state.crash = {stack}; });
-  return host;
 }
 
 std::unique_ptr<Node> ServerCluster::make_client(const scenarios::Workload& workload,
@@ -193,21 +205,22 @@ void ServerCluster::start(NodeId node) {
 void ServerCluster::wipe(NodeId node) { empty_disk(node); }
 
 void ServerCluster::wind_down(NodeId node, UniqueFunction<void()> done) {
-  if (has_halted(node)) return done();
+  if (has_halted(node) || script_->lifecycles().rests(node)) return done();
   NodeState& state = nodes_state_.at(node);
   state.on_orderly_end = std::move(done);
-  state.server->signal(SIGTERM);
+  const harness::Container* const container = file().container_of(node);
+  state.server->signal(container != nullptr ? container->stop_signal : SIGTERM);
 }
 
 std::string_view ServerCluster::log_of(NodeId node) const {
-  const auto log = commands_->logs().find(server_->command(node, "").output);
+  const auto log = commands_->logs().find(server_->log_of(node));
   return log == commands_->logs().end() ? std::string_view() : log->second;
 }
 
 void ServerCluster::server_ended(NodeId node) {
   NodeState& state = nodes_state_.at(node);
   const harness::ProcessEnd end = *state.server->ended();
-  simulation().tell(kServerEnded, simulation().trace().name(scenarios::name_of(node)),
+  simulation().tell(kServerEnded, simulation().trace().name(file().name_of(node)),
                     simulation().trace().name(end.text()));
   const std::string_view log = log_of(node);
   // A log that has grown too long has lost its beginning.
@@ -217,20 +230,21 @@ void ServerCluster::server_ended(NodeId node) {
   run_->note_exit(node, end, was_asked, log, programs::stacks_of_end(state.crash, own_log));
   if (run_->failure()) simulation().abort_run(run_->failure()->property);
   if (was_asked) return std::exchange(state.on_orderly_end, {})();
-  state.has_ended = true;
+  // A container ends with its first process.
+  if (file().container_of(node) != nullptr) state.server->signal(SIGKILL);
+  state.has_ended = !script_->lifecycles().rests(node);
 }
 
 std::unique_ptr<hosts::Process> ServerCluster::execute(NodeId node, const std::string& line,
                                                        TakeOutput take_output) {
-  hosts::Launch launch{
-      .command =
-          server_->command(node, "\nset +e; cd $DATA; eval " + harness::quote_for_shell(line))
-              .arguments,
-      .environment = script_->variables_of(node),
-      .name = "exec",
-      .on_log = std::move(take_output)};
-  launch.command.insert(launch.command.begin(), harness::ServerFile::kShell);
-  launch.environment.push_back("TMPDIR=" + harness::host_tmpdir(node));
+  const harness::ChildOptions command =
+      file().container_of(node) != nullptr
+          ? file().program_on(server_->addresses, node, {harness::ServerFile::kShell, "-c", line})
+          : server_->command(node, "\nset +e; cd $DATA; eval " + harness::quote_for_shell(line),
+                             script_->variables_of(node));
+  hosts::Launch launch = launch_of(node, command);
+  launch.name = "exec";
+  launch.on_log = std::move(take_output);
   return commands_->host(node).launch(std::move(launch));
 }
 

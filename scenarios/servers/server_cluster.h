@@ -165,6 +165,7 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   std::unique_ptr<Node> make_client(const scenarios::Workload& workload,
                                     scenarios::ClientContext context) override;
   bool may_start(NodeId node) const override { return script_->is_in_service(node); }
+  void launch_if_due(NodeId node);
   void wind_down(NodeId node, UniqueFunction<void()> done) override;
   void server_ended(NodeId node);
   std::string_view log_of(NodeId node) const;

@@ -41,7 +41,8 @@ void ServerCluster::begin_counting(NodeId node) {
   NodeState& state = nodes_state_.at(node);
   state.calls.note_start();
   state.is_starting = true;
-  state.is_set_up = simulation().disk(node).names().contains(kSetUpMark);
+  state.is_set_up =
+      file().container_of(node) != nullptr || simulation().disk(node).names().contains(kSetUpMark);
   if (state.start_ranks == 0 && server_->start_ranks.contains(node))
     state.start_ranks = server_->start_ranks.at(node);
   if (state.ranks_so_far > 0) state.start_ranks = std::exchange(state.ranks_so_far, 0);
@@ -79,7 +80,7 @@ void ServerCluster::before_file_call(NodeId node, const sim::FileCall& call) {
       fmt::format("{} before call {} of its start, {}", only_kills ? "was killed" : "lost power",
                   counted.number, crash::describe_call(call, server_->hosts.folder));
   crash_texts_[waiting->fault.id] = text;
-  simulation().tell(kCrashAtCall, simulation().trace().name(scenarios::name_of(node)),
+  simulation().tell(kCrashAtCall, simulation().trace().name(file().name_of(node)),
                     simulation().trace().name(text));
   if (only_kills) {
     kill(node);

@@ -65,9 +65,11 @@ void ServerCluster::watch() {
   if (is_interrupted_) return simulation().abort_run("an interrupt");
   for (auto& [node, state] : nodes_state_) {
     if (!simulation().is_up(node)) continue;
+    launch_if_due(node);
     state.logs.follow(commands_->hosts().root_of(node), node, file().declared().logs,
                       [this, host = node](const std::string& name, const std::string& bytes) {
-                        commands_->add_output(host, kLogFolder + ("/" + name) + ".log", bytes);
+                        const std::string own = file().name_of(host) + name.substr(name.find('.'));
+                        commands_->add_output(host, kLogFolder + ("/" + own) + ".log", bytes);
                       });
   }
   if (crash_run_) watch_crash_points();

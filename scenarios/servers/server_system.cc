@@ -17,6 +17,7 @@
 #include "scenarios/run/sim_run.h"
 #include "scenarios/servers/recorded_server.h"
 #include "scenarios/servers/server_cluster.h"
+#include "scenarios/servers/service_hosts.h"
 #include "scenarios/servers/variables.h"
 #include "scenarios/workload/generated_client.h"
 
@@ -86,6 +87,7 @@ class Preparations {
     scenario.cluster.nodes = nodes;
     Result<PreparedServer> read = read_server(scenario);
     if (!read) return read.error();
+    if (const Status named = take_names(read->file, scenario); !named) return named.error();
     if (const Status fits = fit_script(scenario, read->file); !fits) return fits.error();
     Entry entry{std::make_shared<PreparedServer>(std::move(*read)), {}};
     run_setup(*entry.server);
@@ -153,6 +155,7 @@ class Preparations {
          ++nodes) {
       const Result<Entry> entry = of(scenario, nodes);
       if (!entry) return entry.error();
+      if (Status named = take_names(entry->server->file, scenario); !named) return named;
       if (Status works = outcome_of(*entry, nodes); !works) return works;
       if (Status fits = fit_script(scenario, entry->server->file); !fits) return fits;
       program.server->knows_leader =

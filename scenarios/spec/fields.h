@@ -378,7 +378,8 @@ void fields(V& v, ProgramSpec& s) {
     {.doc = "Share of operations that must succeed, per million.", .high = kPpmMax});
   v("work_takes_time", s.work_takes_time,
     {.doc = "Starts and system calls take simulated time; otherwise clocks are equal."});
-  v("node_names", s.node_names, {.doc = "Names of the nodes; by default n0, n1 and so on."});
+  v("node_names", s.node_names,
+    {.doc = "Names of the nodes; by default n0, n1 and so on. A server sets them itself."});
   v("requests_per_hour", s.requests_per_hour,
     {.doc = "Rate of arrivals for all clients together, in place of think_ms.",
      .high = 360'000'000});

@@ -91,16 +91,17 @@ class GeneratedClient final : public ClientLoop {
     if (!call.own_name.empty()) history_.operations[last_].set_own_name(call.own_name);
     // It gets a copy, because the history grows meanwhile.
     checker::Operation answer = line(yield, checker::Operation(last()));
-    if (answer.server().empty()) answer.set_server(name_of(node));
+    if (answer.server().empty()) answer.set_server(context_.scenario.node_name(node.value));
     if (answer.outcome != checker::Outcome::kOk) answer.results = {};
     context_.recorder.answered(last_, answer);
     generator_->see(last());
     stages_.refusals.erase(process);
     if (answer.outcome == checker::Outcome::kOk) return true;
     const bool names_key = !stages_.is_rehearsal && !call.key.empty();
-    stages_.refusals[process] =
-        "no " + std::string(last().name()) + (names_key ? " of key " + call.key : "") +
-        " succeeds at " + name_of(node) + (answer.note().empty() ? "" : " (" + answer.note() + ")");
+    stages_.refusals[process] = "no " + std::string(last().name()) +
+                                (names_key ? " of key " + call.key : "") + " succeeds at " +
+                                context_.scenario.node_name(node.value) +
+                                (answer.note().empty() ? "" : " (" + answer.note() + ")");
     return false;
   }
   const checker::Operation& last() const { return history_.operations[last_]; }

@@ -109,7 +109,7 @@ class SocketPart : public Part {
   sim::Route route_of(const sim::Connection& connection, std::uint16_t port) const {
     if (connection.route.source != 0) return connection.route;
     const auto endpoint = [&](NodeId node, std::uint16_t at) {
-      return Endpoint{ip_of_node(node.value, link_.options.servers), at}.pack();
+      return Endpoint{ip_of_node(node.value, link_.options.layouts), at}.pack();
     };
     const NodeId client = link_.simulation.nodes()[connection.ends[0].owner.machine];
     return {endpoint(client, ephemeral_port(~connection.number)), endpoint(world_.self, port)};

@@ -3,7 +3,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
+#include "sim/supervisor/host_layout.h"
 #include "sim/supervisor/note_encoding.h"
 
 // The notes of Note::Topic::kSockets, and the addresses in them.
@@ -20,8 +22,9 @@ inline constexpr Ip kLoopback4 = 0x7f000001;
 inline constexpr Ip kSubnet = 0xc0000200;  // 192.0.2.0/24
 inline constexpr Ip kClientsIp = kSubnet + 254;
 
-inline Ip ip_of_node(std::int64_t node, std::int64_t servers) {
-  return node <= servers ? kSubnet + static_cast<Ip>(node) : kClientsIp;
+inline Ip ip_of_node(std::int64_t node, const std::vector<HostLayout>& servers) {
+  return node <= std::ssize(servers) ? servers[static_cast<std::size_t>(node - 1)].address
+                                     : kClientsIp;
 }
 inline bool is_wildcard(Ip ip) { return ip == kAnyIp4 || ip == kAnyIp6 || ip == kAnyIp; }
 inline bool is_ip6(Ip ip) { return ip > kAnyIp4 && ip <= kAnyIp; }

@@ -15,12 +15,12 @@ constexpr Duration kLookAtClientEvery = milliseconds(100);
 constexpr Duration kLookAtStartEvery = milliseconds(2);
 
 // A client names a node by its address or its name, with or without a port.
-std::string name_of_server(std::string_view given, const std::vector<scenarios::Server>& servers,
+std::string name_of_server(std::string_view given, const scenarios::ClientContext& context,
                            NodeId own) {
   const std::string_view host = given.substr(0, given.rfind(':'));
   std::string found(given);
-  for (const scenarios::Server& server : servers) {
-    const std::string name = scenarios::name_of(server.node);
+  for (const scenarios::Server& server : context.servers) {
+    const std::string name = context.scenario.node_name(server.node.value);
     if (given == text_of(server.address)) return name;
     // The servers of --target may share a host.
     if ((host == server.address.host || host == name) && (found == given || server.node == own))
@@ -174,7 +174,7 @@ checker::Operation ClientProcess::exchange(Yield& yield, const checker::Operatio
   }
   has_answered_ = has_answered_ || process_;
   Result<checker::Operation> answer = parse_answer(call, *line);
-  if (answer) answer->set_server(name_of_server(answer->server(), context_.servers, node_));
+  if (answer) answer->set_server(name_of_server(answer->server(), context_, node_));
   // A server with damaged files may return anything.
   const bool may_be_garbage =
       !context_.recorder.stages().is_rehearsal &&
@@ -193,7 +193,7 @@ checker::Operation ClientProcess::call(Yield& yield, checker::Function function,
   scenarios::Recorder& recorder = context_.recorder;
   const std::size_t index = recorder.invoked(id_, function, key, std::move(arguments));
   checker::Operation answer = ask(yield, checker::Operation(recorder.history().operations[index]));
-  answer.set_server(scenarios::name_of(node_));
+  answer.set_server(context_.scenario.node_name(node_.value));
   recorder.answered(index, answer);
   return answer;
 }

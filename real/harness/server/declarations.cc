@@ -8,6 +8,7 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/for_terminal.h"
 #include "nodes/base/parse_number.h"
+#include "real/harness/server/service.h"
 
 namespace plumbline::harness {
 namespace {
@@ -77,6 +78,11 @@ Hint read_pattern(Setting value, Declarations& all) {
   return {};
 }
 
+Hint read_names(Setting value, Declarations& all) {
+  all.node_names = words_of(value);
+  return misfit_of_service_names(all.node_names);
+}
+
 template <std::vector<std::string> Declarations::*kList>
 Hint read_list(Setting value, Declarations& all) {
   all.*kList = words_of(value);
@@ -106,6 +112,8 @@ constexpr Declaration kDeclarations[] = {
     {"EXTRA_LOGS", read_list<&Declarations::logs>},
     {"FAIL_ON_LOG", read_pattern},
     {"HOST_FOLDERS", read_list<&Declarations::host_folders>},
+    {"NODE_NAMES", read_names},
+    {"SPARED_NODES", read_list<&Declarations::spared>},
 };
 
 }  // namespace

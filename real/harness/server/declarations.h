@@ -30,6 +30,8 @@ struct Declarations {
   std::vector<std::string> logs = {};
   std::optional<Pattern> fail_on_log = {};
   std::vector<std::string> host_folders = {};
+  std::vector<std::string> node_names = {};
+  std::vector<std::string> spared = {};  // names of nodes
 
   static std::vector<std::string> variables();
   // An empty value leaves the default. Errors: kInvalid, with a line that begins with "sets".

@@ -65,10 +65,10 @@ bool ScriptRun::may_start(NodeId node) const {
 void ScriptRun::note_restart(NodeId node) {
   // After a crash in the first start, an operator would repeat the same command. So NODE_RESTARTS
   // stays 0, and the node has all of START_WITHIN again.
-  if (phase_ == Phase::kStart) began_[Phase::kStart] = now();
+  NodeState& state = nodes_.at(node);
+  if (phase_ == Phase::kStart && !state.exit) began_[Phase::kStart] = now();
   phase_ == Phase::kStart ? script_.forget(node) : script_.note_start(node);
   world_.clients.all_dead_since.reset();
-  NodeState& state = nodes_.at(node);
   state.started = now();
   state.was_ready = false;
   state.had_disk_errors = state.is_disk_full;
@@ -81,15 +81,17 @@ void ScriptRun::note_exit(NodeId node, ProcessEnd end, bool was_asked, std::stri
                           frames::Stacks stacks) {
   // On SIGTERM, etcd dies of the signal, a JVM exits with 143, and NATS with 1.
   if (was_asked && (!end.by_signal || end.code == SIGTERM)) return;
-  programs::Failure failure =
-      programs::failure_of(scenarios::name_of(node), {"exit", end.text()}, log);
+  const Lifecycles::After after = script_.lifecycles().note_exit(node, end);
+  if (after == Lifecycles::After::kRests) return;
+  programs::Failure failure = programs::failure_of(file().name_of(node), {"exit", end.text()}, log);
   failure.stacks.clear();  // the log may have those of an earlier start
   programs::add_stacks_of(failure.node, std::move(stacks), failure.stacks);
   NodeState& state = nodes_.at(node);
   state.exit = failure.sentence;
   const bool has_cause = (state.had_disk_errors && !is_accident(end, log)) || state.mistake ||
                          is_damaged(node) || state.has_own_fault() || script_.is_moving(node) ||
-                         (file().restarts_on_exit() && phase_ != Phase::kStart);
+                         (file().restarts_on_exit() && phase_ != Phase::kStart) ||
+                         after == Lifecycles::After::kRestarts;
   if (has_cause) return;
   if (end.code == 0) failure.sentence += "; a server must stay in the foreground";
   fail(std::move(failure));
@@ -135,7 +137,7 @@ bool ScriptRun::is_damaged(NodeId node) const {
 bool ScriptRun::refuses_clients(NodeId node) const {
   if (!script_.is_ready(node)) return true;
   if (world_.store != nullptr) return !world_.store->has_recovered();
-  const std::string name = scenarios::name_of(node);
+  const std::string name = file().name_of(node);
   const std::vector<checker::Operation>& operations = world_.recorder.history().operations;
   for (auto last = operations.rbegin(); last != operations.rend(); ++last) {
     const checker::Operation& op = *last;
@@ -183,9 +185,8 @@ void ScriptRun::set_own_fault(const scenarios::Fault& fault, NodeId node, bool b
   auto& own_faults = nodes_.at(node).own_faults;
   if (!begins) return own_faults.at(fault.id).end();
   own_faults.insert_or_assign(
-      fault.id,
-      begin_own_fault(file(), world_.servers, name_of_own(file(), fault), node,
-                      log_of(scenarios::name_of(node) + "-faults"), world_.clients.commands));
+      fault.id, begin_own_fault(file(), world_.servers, name_of_own(file(), fault), node,
+                                log_of(file().name_of(node) + "-faults"), world_.clients.commands));
 }
 
 bool ScriptRun::has_own_fault_struck(const scenarios::Fault& fault) const {

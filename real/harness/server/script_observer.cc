@@ -107,21 +107,28 @@ std::vector<std::string> ScriptObserver::variables_of(NodeId node) const {
 
 std::string ScriptObserver::failure_text(NodeId node, const std::string& function) const {
   const auto output = outputs_.find({node, function});
-  return function + "() does not succeed for " + scenarios::name_of(node) +
-         (output == outputs_.end() ? "" : output->second);
+  const Container* const container = file_.container_of(node);
+  if (container != nullptr && (container->is_job || container->health_check.empty()))
+    return file_.name_of(node) + (container->is_job ? " has not completed" : " does not run");
+  return (container != nullptr ? "the health check" : function + "()") + " does not succeed for " +
+         file_.name_of(node) + (output == outputs_.end() ? "" : output->second);
 }
 
 std::optional<bool> ScriptObserver::run(Yield& yield, NodeId node, const std::string& function,
                                         Duration limit) {
   const std::string output =
-      std::filesystem::path(folder_) / (scenarios::name_of(node) + "." + function);
+      std::filesystem::path(folder_) / (file_.name_of(node) + "." + function);
   commands_->clear_output(output);
-  const auto process = commands_->start({},
-                                        {.program = ServerFile::kShell,
-                                         .arguments = file_.arguments(servers_, node, function),
-                                         .output = output,
-                                         .environment = variables_of(node)},
-                                        Commands::Lines::kLogged);
+  const Container* const container = file_.container_of(node);
+  ChildOptions command = container != nullptr
+                             ? file_.program_on(servers_, node, container->health_check)
+                             : ChildOptions{ServerFile::kShell,
+                                            file_.arguments(servers_, node, function),
+                                            {},
+                                            variables_of(node)};
+  command.output = output;
+  const auto process = commands_->start(container != nullptr ? std::optional(node) : std::nullopt,
+                                        std::move(command), Commands::Lines::kLogged);
   std::optional<ProcessEnd> end;
   for (const Instant until = world_.clock.now() + limit; !end && world_.clock.now() < until;
        end = process->ended())
@@ -131,8 +138,9 @@ std::optional<bool> ScriptObserver::run(Yield& yield, NodeId node, const std::st
     return true;
   }
   const std::string printed = commands_->last_output(output);
-  const char* const variable =
-      function == "ready" || function == "leader" ? "ANSWER_WITHIN" : "START_WITHIN";
+  const char* const variable = container != nullptr                          ? "its timeout"
+                               : function == "ready" || function == "leader" ? "ANSWER_WITHIN"
+                                                                             : "START_WITHIN";
   outputs_[{node, function}] =
       (end ? "; it ends with " + end->text()
            : "; it was killed after " + std::to_string(limit.ns / seconds(1).ns) + " s, which " +
@@ -160,6 +168,22 @@ void ScriptObserver::await_next_round(Yield& yield, NodeId node, Instant& awaite
   }
 }
 
+// The first checks of a container have Docker's pace. An earlier one might reach a server that an
+// entrypoint has started only to fill its files.
+bool ScriptObserver::asks_ready(Yield& yield, NodeId node) {
+  const Container* const container = file_.container_of(node);
+  if (container == nullptr)
+    return !file_.defines("ready") ||
+           succeeds(yield, node, "ready", file_.declared().answer_within);
+  if (lifecycles_.rests(node)) return true;
+  if (lifecycles_.waits(node) || container->is_job || !cluster_->is_up(node)) return false;
+  if (container->health_check.empty()) return true;
+  if (!lifecycles_.was_healthy(node)) pause(yield, container->first_checks_every);
+  if (!succeeds(yield, node, "ready", container->check_within)) return false;
+  lifecycles_.note_healthy(node);
+  return true;
+}
+
 // A node may lead although it is not ready, as while another node is down.
 void ScriptObserver::observe(Yield& yield, NodeId node) {
   const Duration limit = file_.declared().answer_within;
@@ -168,7 +192,7 @@ void ScriptObserver::observe(Yield& yield, NodeId node) {
     const bool was_member = is_member(node);
     const std::uint64_t starts = seen.starts;
     const TrueTime asked = cluster_ != nullptr ? cluster_->now() : TrueTime();
-    const bool is_ready = !file_.defines("ready") || succeeds(yield, node, "ready", limit);
+    const bool is_ready = asks_ready(yield, node);
     const bool is_up = cluster_ == nullptr || cluster_->nodes().empty() || cluster_->is_up(node);
     std::optional<bool> leads;
     if (file_.knows_leader() && is_up && (is_ready || seen.was_ready))
@@ -209,10 +233,14 @@ bool ScriptObserver::has_recovered() const {
 
 std::string ScriptObserver::explain_wait() const {
   if (change_) return failure_text(change_->first, change_->second);
-  for (const auto& [node, seen] : seen_) {
-    if (!seen.is_ready) return failure_text(node, "ready");
-  }
-  return failure_text(NodeId(1), "setup_cluster");
+  return failure_text(late_node(), is_ready(late_node()) ? "setup_cluster" : "ready");
+}
+
+NodeId ScriptObserver::late_node() const {
+  const auto late = std::ranges::find_if(seen_, [this](const auto& one) {
+    return !one.second.is_ready && !lifecycles_.waits(one.first);
+  });
+  return late == seen_.end() ? NodeId(1) : late->first;
 }
 
 std::optional<NodeId> ScriptObserver::leader() const { return leaders_.current(); }
@@ -220,10 +248,9 @@ std::optional<NodeId> ScriptObserver::leader() const { return leaders_.current()
 std::string ScriptObserver::describe() const {
   std::string text;
   for (const auto& [node, seen] : seen_)
-    text += scenarios::name_of(node) + (seen.is_ready ? " is ready\n" : " is not ready\n");
+    text += file_.name_of(node) + (seen.is_ready ? " is ready\n" : " is not ready\n");
   if (!change_) return text;
-  return text + change_->second + "() does not succeed for " + scenarios::name_of(change_->first) +
-         "\n";
+  return text + change_->second + "() does not succeed for " + file_.name_of(change_->first) + "\n";
 }
 
 scenarios::Members ScriptObserver::members() const {

@@ -43,10 +43,13 @@ class ScriptObserver final : public scenarios::GroupObserver {
   std::vector<std::string> variables_of(NodeId node) const;
 
   const ServerFile& file() const { return file_; }
+  Lifecycles& lifecycles() { return lifecycles_; }
   // A function that cannot work, with its output.
   const std::optional<std::string>& mistake() const { return mistake_; }
   // Why has_recovered() is false, with the output of the function that fails.
   std::string explain_wait() const;
+  // The first one that has started and is not ready; otherwise node 1.
+  NodeId late_node() const;
   bool is_ready(NodeId node) const { return seen_.at(node).is_ready; }
   // Whether a call of ready() has succeeded that began at that time or later.
   bool is_ready_since(NodeId node, TrueTime time) const {
@@ -107,6 +110,7 @@ class ScriptObserver final : public scenarios::GroupObserver {
   };
 
   void observe(Yield& yield, NodeId node);
+  bool asks_ready(Yield& yield, NodeId node);
   void await_next_round(Yield& yield, NodeId node, Instant& awaited_since);
   void set_up_cluster(Yield& yield);
   // Nothing if the function has not ended in time.
@@ -119,6 +123,7 @@ class ScriptObserver final : public scenarios::GroupObserver {
 
   World& world_;
   const ServerFile file_;
+  Lifecycles lifecycles_{file_.services()};
   const std::vector<scenarios::Server> servers_;
   const std::string folder_;
   const Instant began_;

@@ -68,6 +68,18 @@ bool has_served(const checker::History& history, TrueTime since, TrueTime until)
   });
 }
 
+// It returns `node` if there is no other one.
+std::uint32_t next_exposed_node(const scenarios::Scenario& scenario, std::uint32_t node) {
+  const auto is_spared = [&](std::uint32_t one) {
+    return scenario.has_server() && std::ranges::count(scenario.program->server->spared, one) > 0;
+  };
+  for (std::uint32_t next = node, left = scenario.cluster.nodes.low; left > 0; --left) {
+    next = 1 + next % static_cast<std::uint32_t>(scenario.cluster.nodes.low);
+    if (!is_spared(next)) return next;
+  }
+  return node;
+}
+
 }  // namespace
 
 TrueTime calm_since(const std::vector<scenarios::FaultPeriod>& periods) {
@@ -120,8 +132,7 @@ std::optional<scenarios::Fault> further_try(const scenarios::Scenario& scenario,
           return may_cost_the_node(one.fault.kind) && one.struck;
         }))
       return again;
-    for (std::uint32_t& node : again.nodes)
-      node = 1 + node % static_cast<std::uint32_t>(scenario.cluster.nodes.low);
+    for (std::uint32_t& node : again.nodes) node = next_exposed_node(scenario, node);
     return again;
   }
   return std::nullopt;
@@ -213,13 +224,11 @@ void ScriptRun::follow_start() {
   std::string text = std::string(world_.periods.empty() ? "" : kAfterEarlyCrash) +
                      "not all servers were ready within " +
                      std::to_string(world_.start_within.ns / seconds(1).ns) +
-                     " s; if they need longer, set START_WITHIN in the script; " +
+                     " s; if they need longer, set START_WITHIN" +
+                     (file().text().empty() ? "; " : " in the script; ") +
                      (script_.has_recovered() ? world_.store->describe() : script_.explain_wait());
   if (nodes_.empty()) return fail(failed_start(text));
-  const auto late =
-      std::ranges::find_if(nodes_, [&](const auto& one) { return !script_.is_ready(one.first); });
-  const std::string log =
-      log_of(scenarios::name_of((late == nodes_.end() ? nodes_.begin() : late)->first));
+  const std::string log = log_of(file().name_of(script_.late_node()));
   text.erase(text.find_last_not_of('\n') + 1);
   fail(failed_start(text + "\n  " + log +
                     " ends with:" + world_.clients.commands->last_output(log)));
@@ -328,8 +337,8 @@ bool ScriptRun::must_stop() const {
 void ScriptRun::stop() {
   for (const auto& [node, state] : nodes_) {
     if (!state.has_own_fault() || !must_stop()) continue;
-    const std::string log = log_of(scenarios::name_of(node) + "-faults");
-    fail(wrong_script("the cure of an own fault does not succeed on " + scenarios::name_of(node) +
+    const std::string log = log_of(file().name_of(node) + "-faults");
+    fail(wrong_script("the cure of an own fault does not succeed on " + file().name_of(node) +
                       "; its log is " + log + world_.clients.commands->last_output(log)));
   }
   has_finished_in_time_ = has_finished();

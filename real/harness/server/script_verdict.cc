@@ -214,10 +214,11 @@ void decide(const RunEnd& end, const scenarios::Recorder& recorder, RunResult& r
 }
 
 std::vector<std::string> cautions_about_absence(const scenarios::Stages& stages,
-                                                const checker::History& history) {
+                                                const checker::History& history,
+                                                const scenarios::Scenario& scenario) {
   std::vector<std::string> cautions;
   for (const NodeId node : stages.absent.value_or(std::set<NodeId>())) {
-    const std::string name = scenarios::name_of(node);
+    const std::string name = scenario.node_name(node.value);
     const bool was_read = std::ranges::any_of(history.operations, [&](const auto& op) {
       return checker::is_final_read(op) && op.server() == name;
     });
@@ -230,10 +231,11 @@ std::vector<std::string> cautions_about_absence(const scenarios::Stages& stages,
 
 std::vector<std::string> cautions_about_ending(const scenarios::Stages& stages,
                                                const checker::CheckOptions& options,
-                                               const RunResult& result) {
+                                               const RunResult& result,
+                                               const scenarios::Scenario& scenario) {
   std::vector<std::string> cautions;
   const auto about = [&](const std::set<NodeId>& nodes, const char* fact) {
-    for (const NodeId node : nodes) cautions.push_back(scenarios::name_of(node) + fact);
+    for (const NodeId node : nodes) cautions.push_back(scenario.node_name(node.value) + fact);
   };
   about(stages.took_no_write, " took no write before the faults, so one node suffices for writes");
   about(stages.took_no_read, " took no read before the faults, so its data was not compared");
@@ -300,7 +302,7 @@ std::string ScriptRun::describe_writes_elsewhere() const {
     writers.insert(node);
   }
   std::string names;
-  for (const NodeId node : writers) add_to_list(names, scenarios::name_of(node));
+  for (const NodeId node : writers) add_to_list(names, file().name_of(node));
   return names + " may keep data in " + for_terminal(paths) + ", which no loss of power reaches";
 }
 
@@ -315,8 +317,9 @@ std::optional<std::string> ScriptRun::doubt() const {
         shape.family == scenarios::FaultFamily::kProcess)
       has_loss_struck = has_loss_struck.value_or(false) || period.struck;
   }
-  if (has_loss_struck == false) {
-    const std::string elsewhere = describe_writes_elsewhere();
+  // A service need not keep anything, but a store does.
+  const std::string elsewhere = describe_writes_elsewhere();
+  if (has_loss_struck == false && (file().services().empty() || !elsewhere.empty())) {
     return "losses of power had no effect, because their nodes wrote nothing to $DATA while the "
            "clients ran; " +
            (elsewhere.empty() ? "" : elsewhere + "; ") + kAdviceForData;
@@ -351,7 +354,7 @@ std::vector<scenarios::Stall> ScriptRun::stalls() const {
   for (const auto& [node, state] : nodes_) {
     if (stages_.absent->contains(node) || (!state.exit && script_.is_ready(node))) continue;
     found.push_back(
-        {"not-ready", node, state.exit.value_or(scenarios::name_of(node) + " is not ready")});
+        {"not-ready", node, state.exit.value_or(file().name_of(node) + " is not ready")});
   }
   if (script_.members().changing) found.push_back({"members", {}, script_.explain_wait()});
   // While the clients wait for the nodes, their refusals are old.
@@ -446,7 +449,8 @@ std::vector<std::string> ScriptRun::cautions_about_nodes(const RunResult& result
       (stages_.awaits_nodes || !stages_.refusals.empty()))
     cautions.emplace_back(
         "if the server is only slow to recover, raise RECOVER_WITHIN, or quiet_ms in a scenario");
-  std::ranges::move(cautions_about_absence(stages_, result.history), std::back_inserter(cautions));
+  std::ranges::move(cautions_about_absence(stages_, result.history, world_.scenario),
+                    std::back_inserter(cautions));
   return cautions;
 }
 
@@ -462,7 +466,8 @@ std::vector<std::string> ScriptRun::list_cautions(const checker::CheckOptions& o
       cautions.push_back(missing_evidence(kind));
   }
   if (auto unaccounted = describe_unaccounted(result.history)) cautions.push_back(*unaccounted);
-  std::ranges::move(cautions_about_ending(stages_, options, result), std::back_inserter(cautions));
+  std::ranges::move(cautions_about_ending(stages_, options, result, world_.scenario),
+                    std::back_inserter(cautions));
   const auto ends = std::ranges::count_if(result.history.operations, [](const auto& op) {
     return op.note().view().starts_with(ClientProcess::kHasEnded);
   });

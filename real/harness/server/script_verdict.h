@@ -36,10 +36,12 @@ void decide(const RunEnd& end, const scenarios::Recorder& recorder, scenarios::R
 
 // The cautions about nodes that did not serve in the end.
 std::vector<std::string> cautions_about_absence(const scenarios::Stages& stages,
-                                                const checker::History& history);
+                                                const checker::History& history,
+                                                const scenarios::Scenario& scenario = {});
 // Those about the other limits of the final phase, and about a loss that `options` allow.
 std::vector<std::string> cautions_about_ending(const scenarios::Stages& stages,
                                                const checker::CheckOptions& options,
-                                               const scenarios::RunResult& result);
+                                               const scenarios::RunResult& result,
+                                               const scenarios::Scenario& scenario = {});
 
 }  // namespace plumbline::harness

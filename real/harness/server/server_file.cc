@@ -1,6 +1,7 @@
 #include "real/harness/server/server_file.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -12,6 +13,7 @@
 #include "real/harness/hosts/network_scripts.h"
 #include "real/harness/launch_command.h"
 #include "real/harness/server/own_workload.h"
+#include "scenarios/cluster/cluster.h"
 #include "scenarios/system/system.h"
 
 namespace plumbline::harness {
@@ -31,6 +33,16 @@ std::set<std::string> names_after(const std::string& prefix, const std::string& 
   }
   names.erase("");
   return names;
+}
+
+// A node of NODE_NAMES may have its own version of these, such as start_db.
+constexpr std::array kFunctionsOfNodes = {"setup", "start", "ready", "leader"};
+
+// As it stands in the names of functions and variables.
+std::string as_identifier(std::string name) {
+  std::ranges::replace_if(
+      name, [](char c) { return c == '-' || c == '.'; }, '_');
+  return name;
 }
 
 // Scripts are older than some of the functions that Plumbline calls, and may use their names.
@@ -67,10 +79,16 @@ Status ServerFile::inspect(const Reading& reading) {
   if (!reading.has_targets) names += " start setup_cluster add_member remove_member";
   for (const std::string& name : names_after("fault_", text_))
     names += " fault_" + name + " cure_" + name;
+  for (const std::string function : kFunctionsOfNodes) {
+    for (const std::string& name : names_after(function + "_", text_)) {
+      if (name != "cluster") names.append(" ").append(function).append("_").append(name);
+    }
+  }
   std::string commands = "exec >&7; for name in " + names + R"sh(; do
   [ "$(command -v $name)" != $name ] || echo $name
 done; printf '\0%s')sh";
   for (const std::string& name : Declarations::variables()) commands += " \"${" + name + ":-}\"";
+  for (const std::string& name : variables_of_nodes()) commands += " \"${" + name + ":-}\"";
   std::string script = R"(top=${TMPDIR:-/tmp}/inspection; mkdir -p $top/tmp; printf '%s\0' $top
 TMPDIR=$top/tmp DATA=$top/data 7>&1 >&2 )" +
                        std::string(kShell);
@@ -103,6 +121,40 @@ Status ServerFile::read_inspection(const std::string& output) {
     replace_each(value, folder + "/tmp", "$TMPDIR");
     if (Status good = declared_.set(name, value); !good) return good;
   }
+  std::map<std::string, std::string> values;
+  for (const std::string& name : variables_of_nodes()) values[name] = next();
+  return name_nodes(values);
+}
+
+std::vector<std::string> ServerFile::variables_of_nodes() const {
+  std::vector<std::string> variables;
+  for (const std::string prefix : {"IMAGE_", "ADDRESS_"}) {
+    for (const std::string& name : names_after(prefix, text_)) variables.push_back(prefix + name);
+  }
+  return variables;
+}
+
+Status ServerFile::name_nodes(const std::map<std::string, std::string>& values) {
+  for (const std::string& name : declared_.node_names) {
+    const auto value_of = [&](const std::string& prefix) {
+      const auto found = values.find(prefix + as_identifier(name));
+      return found == values.end() ? std::string() : found->second;
+    };
+    services_.push_back({name, value_of("ADDRESS_"), value_of("IMAGE_")});
+    for (const std::string function : kFunctionsOfNodes) {
+      const std::string own = function + "_" + as_identifier(name);
+      if (defines(own)) aliases_[name] += "alias " + function + "=" + own + "\n";
+    }
+    if (!defines("start") && !defines("start_" + as_identifier(name)))
+      return Error{Errc::kInvalid, "must define start() or start_" + as_identifier(name) + "()"};
+  }
+  if (services_.empty()) return {};
+  declared_.nodes = std::ssize(services_);
+  const auto has_leader = [&](const Service& one) {
+    return defines("leader_" + as_identifier(one.name));
+  };
+  if (std::ranges::any_of(services_, has_leader)) functions_.insert("leader");
+  functions_.insert({"start", "ready"});
   return {};
 }
 
@@ -132,7 +184,60 @@ Result<ServerFile> ServerFile::read_with(const std::string& path, const Reading&
     if (!file.defines(name)) missing.append(" ").append(name).append("()");
   }
   if (!missing.empty()) return Error{Errc::kInvalid, path + " must define" + missing};
+  if (!reading.run && !(file.services_.empty() && file.declared_.spared.empty()))
+    return Error{
+        Errc::kInvalid,
+        path +
+            " sets NODE_NAMES or SPARED_NODES, which only the simulator obeys; use sim --server"};
   return file;
+}
+
+ServerFile ServerFile::of_containers(std::string path, std::vector<Service> services,
+                                     Declarations declared) {
+  ServerFile file;
+  file.path_ = std::move(path);
+  file.functions_ = {"start", "ready"};
+  file.services_ = std::move(services);
+  file.declared_ = std::move(declared);
+  file.declared_.nodes = std::ssize(file.services_);
+  return file;
+}
+
+void ServerFile::add_environment(NodeId node, const std::vector<std::string>& variables) {
+  std::vector<std::string>& own = services_.at(node.value - 1).environment;
+  own = real::overridden(variables, own);
+}
+
+const Container* ServerFile::container_of(NodeId node) const {
+  return harness::container_of(services_, node);
+}
+
+std::string ServerFile::name_of(NodeId node) const {
+  return node.value > services_.size() ? scenarios::name_of(node) : services_[node.value - 1].name;
+}
+
+ChildOptions ServerFile::program_on(const std::vector<scenarios::Server>& servers, NodeId node,
+                                    std::vector<std::string> words) const {
+  const Container* const container = container_of(node);
+  if (container == nullptr) {
+    std::string line = "\ncd $DATA; exec";
+    for (const std::string& word : words) line += " " + quote_for_shell(word);
+    return commands_on(servers, node, line);
+  }
+  return {.program = words.front(),
+          .arguments = {words.begin() + 1, words.end()},
+          .output = {},
+          .environment = services_[node.value - 1].environment,
+          .folder = container->folder,
+          .user = container->user,
+          .inherits_environment = false};
+}
+
+ChildOptions ServerFile::commands_on(const std::vector<scenarios::Server>& servers, NodeId node,
+                                     const std::string& commands) const {
+  ChildOptions options{kShell, arguments(servers, node, commands), {}};
+  if (node.value <= services_.size()) options.environment = services_[node.value - 1].environment;
+  return options;
 }
 
 std::vector<std::string> ServerFile::own_faults() const {
@@ -180,7 +285,15 @@ std::vector<std::string> ServerFile::arguments(const std::vector<scenarios::Serv
       " HERE=" + quote_for_shell(std::filesystem::path(path_).parent_path());
   const std::uint16_t port = scenarios::address_of(node, servers).port;
   const std::string of_target = has_targets_ && port != 0 ? " PORT=" + std::to_string(port) : "";
-  return {"-ec", variables + of_target + "; setup() { :; }; " + text_ + commands, path_};
+  if (services_.empty())
+    return {"-ec", variables + of_target + "; setup() { :; }; " + text_ + commands, path_};
+  // An alias leaves the calls within the script alone, so start_db may call start.
+  const std::string name = name_of(node);
+  return {"-ec",
+          variables + " NODE_NAME=" + name +
+              "; setup() { :; }; ready() { :; }; leader() { false; }; " + text_ +
+              (aliases_.contains(name) ? aliases_.at(name) : "") + commands,
+          path_};
 }
 
 }  // namespace plumbline::harness

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -9,12 +10,14 @@
 
 #include "real/harness/process_tree.h"
 #include "real/harness/server/declarations.h"
+#include "real/harness/server/service.h"
 #include "real/inputs/variables.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline::harness {
 
-// The file of `--server`: functions of the shell (docs/testing/any-server.md).
+// The file of `--server`: functions of the shell (docs/testing/any-server.md). A Compose file is
+// one without functions, whose services all have a container.
 class ServerFile {
  public:
   static constexpr const char* kShell = "/bin/sh";
@@ -35,6 +38,22 @@ class ServerFile {
     std::string shown_path = {};  // of the file for its commands, if that is another one
   };
   static Result<ServerFile> read_with(const std::string& path, const Reading& reading);
+  static ServerFile of_containers(std::string path, std::vector<Service> services,
+                                  Declarations declared);
+
+  // Empty if the nodes are alike.
+  const std::vector<Service>& services() const { return services_; }
+  // Its image has these variables.
+  void add_environment(NodeId node, const std::vector<std::string>& variables);
+  // Null for the node of a script.
+  const Container* container_of(NodeId node) const;
+  std::string name_of(NodeId node) const;
+  // Runs a program on the host of a node, with the variables, folder and user of its server.
+  ChildOptions program_on(const std::vector<scenarios::Server>& servers, NodeId node,
+                          std::vector<std::string> words) const;
+  // The same for `commands` of the script. REQUIRES: the node has no container.
+  ChildOptions commands_on(const std::vector<scenarios::Server>& servers, NodeId node,
+                           const std::string& commands) const;
 
   // For kShell: runs `commands` with the functions of the file and the variables of one node.
   std::vector<std::string> arguments(const std::vector<scenarios::Server>& servers, NodeId node,
@@ -60,6 +79,8 @@ class ServerFile {
  private:
   Status inspect(const Reading& reading);
   Status read_inspection(const std::string& output);
+  std::vector<std::string> variables_of_nodes() const;
+  Status name_nodes(const std::map<std::string, std::string>& values);
 
   std::string path_;
   std::string text_;
@@ -68,6 +89,8 @@ class ServerFile {
   std::set<std::string> functions_;
   std::vector<std::string> helpers_;
   Declarations declared_;
+  std::vector<Service> services_;
+  std::map<std::string, std::string> aliases_;  // by the name of a node: for its own functions
   bool has_targets_ = false;
 };
 

@@ -198,7 +198,7 @@ int serve_hosts(const Open& open) {
   std::signal(SIGPIPE, SIG_IGN);
   try {
     CoreDumper cores(open.cores);
-    leave_machine(open.servers);
+    leave_machine(open.layouts);
     create_sdk_folder();
     show_checkout(open.view);
     AllHosts hosts(open, cores);

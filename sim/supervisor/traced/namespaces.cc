@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/resource.h>
@@ -143,10 +144,13 @@ std::string accounts_without_passwords() {
   return text;
 }
 
-void mount_names(std::int64_t servers) {
+void mount_names(const std::vector<HostLayout>& servers) {
   std::string hosts = "127.0.0.1 localhost\n192.0.2.254 clients\n";
-  for (std::int64_t node = 1; node <= servers; ++node)
-    hosts += fmt::format("192.0.2.{0} n{0}\n", node);
+  for (const HostLayout& one : servers) {
+    const std::uint32_t ip = one.address;
+    hosts += fmt::format("{}.{}.{}.{} {}\n", ip >> 24, ip >> 16 & 255, ip >> 8 & 255, ip & 255,
+                         fmt::join(one.names, " "));
+  }
   const std::string texts[] = {hosts, "passwd: files\ngroup: files\nhosts: files\n", "",
                                accounts_without_passwords()};
   for (int i = 0; const std::string path : kNameFiles) {
@@ -172,7 +176,7 @@ bool enter_user_namespace() {
          change_mounts("/", kReadOnly | kNoDevices, 0, kRecursive);
 }
 
-void leave_machine(std::int64_t servers) {
+void leave_machine(const std::vector<HostLayout>& servers) {
   require(enter_user_namespace(), "create a user namespace");
   ::umask(022);
   // Servers size their tables by this limit.
@@ -182,7 +186,7 @@ void leave_machine(std::int64_t servers) {
   ::setrlimit(RLIMIT_NOFILE, &files);
   mount_devices();
   mount_kernel_files();
-  mount_run(servers);
+  mount_run(std::ssize(servers));
   for (const char* folder : {"/tmp", "/var/tmp"}) mount_temporary(folder);
   mount_names(servers);
 }

@@ -3,8 +3,10 @@
 #include <array>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "real/inputs/folder_view.h"
+#include "sim/supervisor/host_layout.h"
 #include "sim/supervisor/traced/descriptor.h"
 
 namespace plumbline::programs::supervisor {
@@ -13,7 +15,7 @@ namespace plumbline::programs::supervisor {
 // false if that is forbidden.
 bool enter_user_namespace();
 // Also mounts what all hosts share. Throws Stopped.
-void leave_machine(std::int64_t servers);
+void leave_machine(const std::vector<HostLayout>& servers);
 // After that: mounts the view, unless it is there already. Throws Stopped.
 void show_checkout(const real::FolderView& view);
 

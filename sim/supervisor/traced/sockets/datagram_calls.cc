@@ -61,7 +61,8 @@ Word send_datagram(const SocketCall& call) {
     const auto [from, to] = network.route(socket, destination_of(call));
     fail_unless(to.port != 0, EINVAL);
     fail_unless(is_ip6(to.ip) || bytes.size() <= kDatagramMax, EMSGSIZE);
-    if (to.ip == kSubnet + 255) throw refused("send to a broadcast address", "list the peers");
+    if (to.ip == (network.ip() | 255))
+      throw refused("send to a broadcast address", "list the peers");
     network.send_datagram({from, to, bytes});
   }
   return bytes.size();

@@ -132,7 +132,10 @@ void Network::announce(const IpSocket& listener) {
 std::pair<Endpoint, Endpoint> Network::route(IpSocket& socket, Endpoint to) {
   const Ip loopback = is_ip6(to.ip) ? kLoopback6 : kLoopback4;
   if (is_wildcard(to.ip)) to.ip = loopback;
-  fail_unless(is_own(to.ip) || to.ip >> 8 == kSubnet >> 8, ENETUNREACH);
+  const auto is_near = [&](const HostLayout& one) { return to.ip >> 8 == one.address >> 8; };
+  fail_unless(
+      is_own(to.ip) || to.ip >> 8 == kSubnet >> 8 || std::ranges::any_of(host_.layouts, is_near),
+      ENETUNREACH);
   fail_unless(is_ip6(to.ip) || !socket.option(SOL_IPV6, IPV6_V6ONLY), ENETUNREACH);
   fail_unless(is_own(to.ip) || !is_loopback(socket.local.ip), EINVAL);
   if (socket.local.port == 0) bind(socket, socket.local);
@@ -142,7 +145,8 @@ std::pair<Endpoint, Endpoint> Network::route(IpSocket& socket, Endpoint to) {
 }
 
 std::int64_t Network::node_at(Endpoint to) const {
-  std::int64_t node = to.ip - kSubnet <= host_.servers ? to.ip - kSubnet : 0;
+  const auto server = std::ranges::find(host_.layouts, to.ip, &HostLayout::address);
+  std::int64_t node = server == host_.layouts.end() ? 0 : server - host_.layouts.begin() + 1;
   if (is_own(to.ip)) node = host_.node;
   const bool is_for_client = to.ip == kClientsIp || (is_own(to.ip) && !host_.is_server());
   if (is_for_client && client_at_port.contains(to.port)) node = client_at_port[to.port];

@@ -72,7 +72,7 @@ class Network {
  public:
   explicit Network(Host& host) : host_(host) { listener_.listen(); }
 
-  Ip ip() const { return ip_of_node(host_.node, host_.servers); }
+  Ip ip() const { return ip_of_node(host_.node, host_.layouts); }
   bool is_own(Ip address) const { return address == ip() || is_loopback(address); }
   IpSocket& create(int family, int type);
   // Joins the socket to a new Unix socket of the thread.

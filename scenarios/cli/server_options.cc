@@ -19,6 +19,7 @@
 #include "scenarios/servers/prepared_server.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/workload/generated_client.h"
+#include "scenarios/workload/timetable.h"
 
 namespace plumbline::cli {
 namespace {
@@ -114,6 +115,7 @@ Result<std::vector<Scenario>> suite_of_options(ServerArguments given) {
     if (!one.only.empty()) scenario.program->server->own_faults.push_back(one.only);
   }
   scenarios::WorkloadSpec& workload = scenario.workloads.front();
+  if (workload.kind == scenarios::kCommandsWorkload) return std::vector{scenario};
   workload.think_ms.high *= kSlowerClients;
   // Enough for the longest waits, but few enough for the lists of `why`.
   const std::int64_t longest_ms = 4 * (scenario.duration_ms + plan->pacing.await_failover_ms);

@@ -15,6 +15,7 @@
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/workload/generated_client.h"
 #include "scenarios/workload/generators.h"
+#include "scenarios/workload/timetable.h"
 
 namespace plumbline::cli {
 namespace {
@@ -33,6 +34,7 @@ constexpr std::int64_t kOperationsMax = 900'000;
 std::vector<std::string_view> workload_names() {
   std::vector<std::string_view> names;
   for (const scenarios::GeneratorInfo& one : scenarios::generators()) names.emplace_back(one.name);
+  names.emplace_back(scenarios::kCommandsWorkload);
   return names;
 }
 
@@ -56,6 +58,18 @@ Status read_seconds_range(const char* option, std::string_view text, scenarios::
 
 std::int64_t whole_ms(Duration time) { return time.ns / milliseconds(1).ns; }
 
+// Starting a command costs far more than an operation of a client, so a run has a budget.
+void add_commands(const ServerRun& run, Scenario& scenario) {
+  const std::int64_t clients = run.clients.value_or(8);
+  const std::int64_t rate = run.rate.value_or(2);
+  const std::int64_t starts = 2 * rate * (scenario.duration_ms - scenario.quiet_ms) / 1'000;
+  scenario.options[scenarios::kRateOption] = rate;
+  scenario.workloads = {{.kind = scenarios::kCommandsWorkload,
+                         .clients = clients,
+                         .operations = std::min(kOperationsMax, (starts + clients - 1) / clients),
+                         .think_ms = 0}};
+}
+
 Status add_workload(ServerRun run, const harness::ServerFile& file, Scenario& scenario) {
   if (run.keys > kServerKeysMax)
     return Error{Errc::kInvalid,
@@ -66,6 +80,10 @@ Status add_workload(ServerRun run, const harness::ServerFile& file, Scenario& sc
     run.clients = *count;
   }
   const std::string& workload = run.workload;
+  if (workload == scenarios::kCommandsWorkload) {
+    add_commands(run, scenario);
+    return {};
+  }
   const std::set<NodeId>& declared = file.declared().serving;
   const std::int64_t serving = declared.empty() ? run.nodes : std::ssize(declared);
   // A client at a node that is cut off waits in its first write, and would miss the stale reads.
@@ -178,6 +196,8 @@ void ServerRun::add_finer_options(CLI::App& command) {
 void ServerRun::complete(const harness::ServerFile& file, std::size_t targets) {
   workload = workload_for_servers(workload);
   if (!names_workload && file.defines("generate")) workload = harness::kOwnWorkload;
+  if (!names_workload && (!file.defines("client") || !file.declared().test_commands.empty()))
+    workload = scenarios::kCommandsWorkload;
   if (!names_nodes) nodes = file.declared().nodes.value_or(nodes);
   if (targets > 0) nodes = static_cast<std::int64_t>(targets);
   if (targets > 0 && !names_faults) faults.clear();
@@ -193,7 +213,7 @@ Result<Scenario> ServerRun::draw(const harness::ServerFile& file, std::int64_t s
 
 Result<ServerRun::Plan> ServerRun::plan(const harness::ServerFile& file,
                                         std::int64_t seconds) const {
-  if (generator_for(workload) == nullptr) {
+  if (generator_for(workload) == nullptr && workload != scenarios::kCommandsWorkload) {
     return Error{Errc::kInvalid,
                  "--workload: " + checker::unknown_name("workload", workload, workload_names())};
   }

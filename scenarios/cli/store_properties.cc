@@ -131,6 +131,7 @@ constexpr Property kProperties[] = {
     {"own-check", "", "the function check of a server's script prints no finding"},
     {"crash-consistency", "", "the check of plumbline crash passes after each loss of power"},
     {"error-handling", "", "the check of plumbline crash passes after each failed write or sync"},
+    {"command-succeeds", "", "each test command that nothing has killed exits with status 0"},
     {"log-pattern", "", "no line in the logs of a server matches the script's FAIL_ON_LOG"},
     {"mistake-of-client", "", "the client of a real server answers as the protocol demands"},
 };

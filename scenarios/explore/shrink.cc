@@ -14,6 +14,7 @@
 #include "scenarios/run/run_directory.h"
 #include "scenarios/run/run_inputs.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/workload/timetable.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline::scenarios {
@@ -153,8 +154,10 @@ bool Shrinker::simplify(const Tick& tick) {
 
 void drop_unused_operations(RunFile& run, const RunOutcome& outcome) {
   if (!run.scenario.has_server() || outcome.operations_max == 0 || listed_operations(run)) return;
-  for (WorkloadSpec& workload : run.scenario.workloads)
-    workload.operations = std::min(workload.operations.high, outcome.operations_max + 1);
+  for (WorkloadSpec& workload : run.scenario.workloads) {
+    if (workload.kind != kCommandsWorkload)
+      workload.operations = std::min(workload.operations.high, outcome.operations_max + 1);
+  }
 }
 
 // Bisects. If the failure has shown before the final phase, the earliest end is likely to keep it.

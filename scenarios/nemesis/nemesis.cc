@@ -107,7 +107,7 @@ bool Nemesis::is_done() const {
 
 void Nemesis::come_due(std::size_t index) {
   const Fault& fault = plan_[index].fault;
-  const TrueTime due = start_ + fault.at + postponed();
+  const TrueTime due = std::max(resumes_, start_ + fault.at + postponed());
   if (wait_ || due > cluster_.now()) {
     return cluster_.at(std::max(due, cluster_.now() + kAgainAfter),
                        [this, index] { come_due(index); });
@@ -141,6 +141,10 @@ void Nemesis::await(Wait wait, std::size_t index) {
   const Fault& fault = plan_[index].fault;
   const bool is_before = wait == Wait::kRecovery;
   if (!std::exchange(wait_, wait)) wait_began_ = cluster_.now();
+  if (wait_began_ < resumes_) {  // a suspension has ended the fault, or postpones it
+    end_wait();
+    return is_before ? come_due(index) : end(index);
+  }
   if (!is_over(wait, fault))
     return cluster_.at(cluster_.now() + kAgainAfter, [this, wait, index] { await(wait, index); });
   if (is_before && fault.trigger) return await_trigger_briefly(index);
@@ -196,6 +200,7 @@ void Nemesis::await_trigger(std::size_t index) {
 
 void Nemesis::begin(std::size_t index) {
   if (healed_) return;
+  if (cluster_.now() < resumes_) return cluster_.at(resumes_, [this, index] { begin(index); });
   Planned& planned = plan_[index];
   planned.has_begun = true;
   if (planned.fault.at_leader) aim(planned.fault);
@@ -261,6 +266,23 @@ void Nemesis::end(std::size_t index) {
   // There may be nothing of that structure; something else is damaged then.
   planned.fault.where = Structure::kAny;
   begin_later(index);
+}
+
+// Preemption is no outage, and would not come again.
+void Nemesis::suspend_until(TrueTime time) {
+  if (time <= std::max(resumes_, cluster_.now())) return;
+  const Duration added = time - std::max(resumes_, cluster_.now());
+  resumes_ = time;
+  suspended_ = suspended_ + added;
+  postponed_ = postponed_ + added;
+  for (std::size_t i = 0; i < plan_.size(); ++i) {
+    if (!plan_[i].fault.stays && plan_[i].fault.kind != FaultKind::kPreempt) end(i);
+  }
+  for (const NodeId node : cluster_.nodes()) torment_.start_if_free(node);
+}
+
+Duration Nemesis::suspended() const {
+  return suspended_ - std::max(Duration(), resumes_ - cluster_.now());
 }
 
 void Nemesis::heal_all() {

@@ -37,6 +37,11 @@ class Nemesis {
   void replan(const std::vector<Fault>& faults);
   // One more fault, which is due at once. REQUIRES: its id is new.
   void add_now(Fault fault);
+  // Undoes the faults as heal_all() does, and postpones the later ones until then.
+  // Overlapping calls merge. REQUIRES: arm().
+  void suspend_until(TrueTime time);
+  // For how long that has held so far.
+  Duration suspended() const;
   // The quiet time: everything is undone but what stays, every node that is down is started, and no
   // fault strikes any more.
   void heal_all();
@@ -49,7 +54,7 @@ class Nemesis {
   // What faults wait for (Fault::await_recovery_ms).
   enum class Wait { kRecovery, kFailover, kEffect };
   std::optional<Wait> waits_for() const { return wait_; }
-  // By how much the waits so far have postponed the schedule.
+  // By how much the waits and suspensions so far have postponed the schedule.
   Duration postponed() const;
   bool has_waited_in_vain(Wait wait) const { return vain_waits_.contains(wait); }
   // Whether each fault has begun and, unless it stays, ended. A trigger may never fire.
@@ -94,7 +99,9 @@ class Nemesis {
   bool healed_ = false;
   std::optional<Wait> wait_;  // one at a time
   TrueTime wait_began_;
-  Duration postponed_;  // by the waits that have ended
+  Duration postponed_;  // by the waits that have ended, and by suspensions
+  TrueTime resumes_;
+  Duration suspended_;  // up to resumes_
   std::set<Wait> vain_waits_;
   std::set<FaultKind> unmet_kinds_;  // whose wait for an effect was in vain
 };

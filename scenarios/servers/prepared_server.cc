@@ -131,6 +131,7 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
       .run = std::bind_front(output_on_host, server.hosts, &server.inputs)};
   server.inputs = programs::settings_of(program);
   real::add_variables(reading.variables, server.inputs);
+  std::erase(reading.needed, "client");  // test commands need none
   if (scenario.system != kScriptSystem) {
     reading.needed = {"start"};
     reading.variables.push_back("PORT=" + std::to_string(kPort));

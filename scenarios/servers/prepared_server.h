@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,6 +28,9 @@ struct PreparedServer {
   std::map<NodeId, std::uint64_t> start_ranks = {};
   // Hashes of what the programs have got from the machine so far: files, and variables.
   std::map<std::string, std::uint64_t> inputs = {};
+  // What the preflight has found out for test commands.
+  std::optional<bool> reports_setup = {};
+  std::set<NodeId> hosts_with_commands = {};
 
   std::string log_of(NodeId node) const { return "nodes/" + file.name_of(node) + ".log"; }
   // Of the script, for the node's host.

@@ -189,6 +189,7 @@ bool ServerCluster::can(FaultKind kind) const {
   using enum FaultKind;
   if (kind == kLeaderHunt && !has_script_clients()) return system().has_raft_settings;
   if (kind == kPreempt || kind == kCrashAtCall) return true;
+  if (family_of(kind) == scenarios::FaultFamily::kClient && has_test_commands()) return false;
   if (kind == kClientPause) return has_script_clients();
   if (const std::optional<bool> by_script = file().can_make(kind)) return *by_script;
   return SimCluster::can(kind) && kind != kStaleRead && kind != kDuplicate && kind != kWipe &&

@@ -12,6 +12,7 @@
 #include "real/asio/loop.h"
 #include "real/harness/hosts/extra_logs.h"
 #include "real/harness/server/script_run.h"
+#include "real/harness/server/test_templates.h"
 #include "scenarios/crash_points/call_log.h"
 #include "scenarios/crash_points/finding.h"
 #include "scenarios/programs/failures/inspectable.h"
@@ -92,6 +93,10 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   // For PreparedServer::start_ranks, after the preflight.
   std::map<NodeId, std::uint64_t> start_ranks() const;
 
+  // -- server_commands.cc
+  // After the preflight.
+  void describe_commands(PreparedServer& server) const;
+
   // -- server_crash_points.cc
   const sim::DiskState* crashed_disk() const override { return crashed_ ? &*crashed_ : nullptr; }
 
@@ -152,6 +157,7 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
 
   const harness::ServerFile& file() const { return server_->file; }
   bool has_script_clients() const { return system().name == kScriptSystem; }
+  bool has_test_commands() const;
   // For what only the simulator meets, such as a call without a model. Ends the run after this
   // event. Only the first failure counts.
   void fail(programs::Failure failure);
@@ -192,6 +198,9 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
 
   // server_records.cc
   void take_record(NodeId host, std::string_view line);
+
+  std::vector<harness::CommandFolder> command_folders() const;
+  void prepare_commands();
 
   void begin_run();
   void watch();

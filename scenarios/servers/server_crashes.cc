@@ -103,7 +103,7 @@ bool ServerCluster::may_crash(NodeId node, const WaitingCrash& crash) const {
   const NodeState& state = nodes_state_.at(node);
   if (std::ranges::count(fault.nodes, node.value) == 0 ||
       harness::calm_since(fault_periods()) > now() || run_->is_curing() ||
-      script_->members().changing)
+      run_->are_faults_stopped() || script_->members().changing)
     return false;
   // setup_cluster() is not repeated after a crash, and the preflight expects no fault.
   if (fault.only == scenarios::kInFirstStart)

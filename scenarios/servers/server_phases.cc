@@ -44,6 +44,7 @@ void ServerCluster::begin_run() {
     for (const scenarios::ClientSlot& slot : clients())
       simulation().start(NodeId(kFirstClient + slot.id - 1));
   };
+  if (has_test_commands()) prepare_commands();
   run_ = std::make_unique<harness::ScriptRun>(harness::ScriptWorld{
       *this, scenario(), recorder(), *script_, script_clients_, server_->addresses, clients(),
       fault_periods(), kLogFolder, file().declared().start_within, start_clients, end_faults_,

@@ -61,6 +61,12 @@ std::string problem_of_server(const Scenario& scenario) {
   return scenario.has_crash_points() ? problem_of_crash_points(scenario) : "";
 }
 
+void spare_hosts_with_commands(const PreparedServer& server, scenarios::ServerSpec& spec) {
+  for (const NodeId node : server.hosts_with_commands) {
+    if (std::ranges::count(spec.spared, node.value) == 0) spec.spared.push_back(node.value);
+  }
+}
+
 // Prepares each server once. The process of a seed inherits that.
 class Preparations {
  public:
@@ -158,6 +164,7 @@ class Preparations {
       if (Status named = take_names(entry->server->file, scenario); !named) return named;
       if (Status works = outcome_of(*entry, nodes); !works) return works;
       if (Status fits = fit_script(scenario, entry->server->file); !fits) return fits;
+      spare_hosts_with_commands(*entry->server, *program.server);
       program.server->knows_leader =
           system_.has_raft_settings || entry->server->file.knows_leader();
     }
@@ -203,6 +210,7 @@ class Preparations {
                           scenarios::sim_options({.system = &system_, .scenario = plain}),
                           entry.server);
     entry.works = cluster.run_preflight();
+    if (entry.works) cluster.describe_commands(*entry.server);
     entry.inputs = cluster.inputs();
     entry.server->start_ranks = cluster.start_ranks();
   }

@@ -19,6 +19,9 @@ inline constexpr Key kOperationTime("op.at_ns");
 // If the clients share one sequence of calls: the position of its call there, from 0.
 inline constexpr Key kOperationCall("op.call");
 
+// The workload of test commands. Its number of operations is a budget, and so decides their times.
+inline constexpr const char* kCommandsWorkload = "commands";
+
 // What the overrides of one of those two keys say about the operations of one client.
 class Timetable {
  public:

@@ -11,6 +11,7 @@
 namespace plumbline::harness {
 
 class ClientProcess;
+class CommandRun;
 struct OwnCalls;
 
 // What the clients of a script share with their cluster. Recorder::reference() points to it.
@@ -20,6 +21,7 @@ struct ScriptClients {
   Duration slowest_start = {};  // in the rehearsal, up to the first answer
   std::shared_ptr<Commands> commands = real_commands(&loop);
   std::shared_ptr<OwnCalls> own_calls = {};
+  std::shared_ptr<CommandRun> tests = {};       // null unless the workload is `commands`
   std::optional<TrueTime> all_dead_since = {};  // no node has had a process since then
   // By process and time of a call: until when a client that was starting had not read it.
   std::map<std::pair<std::int64_t, std::int64_t>, TrueTime> unread_until = {};

@@ -83,6 +83,11 @@ Hint read_names(Setting value, Declarations& all) {
   return misfit_of_service_names(all.node_names);
 }
 
+Hint read_test_commands(Setting value, Declarations& all) {
+  all.test_commands = value;
+  return {};
+}
+
 template <std::vector<std::string> Declarations::*kList>
 Hint read_list(Setting value, Declarations& all) {
   all.*kList = words_of(value);
@@ -110,6 +115,7 @@ constexpr Declaration kDeclarations[] = {
     {"RESTART_ON_EXIT", read_restart},
     {"FILES_TO_DAMAGE", read_list<&Declarations::files_to_damage>},
     {"EXTRA_LOGS", read_list<&Declarations::logs>},
+    {"TEST_COMMANDS", read_test_commands},
     {"FAIL_ON_LOG", read_pattern},
     {"HOST_FOLDERS", read_list<&Declarations::host_folders>},
     {"NODE_NAMES", read_names},

@@ -29,6 +29,7 @@ struct Declarations {
   std::vector<std::string> files_to_damage = {};
   std::vector<std::string> logs = {};
   std::optional<Pattern> fail_on_log = {};
+  std::string test_commands = {};  // a folder
   std::vector<std::string> host_folders = {};
   std::vector<std::string> node_names = {};
   std::vector<std::string> spared = {};  // names of nodes

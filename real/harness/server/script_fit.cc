@@ -4,6 +4,7 @@
 #include "checker/level_fit.h"
 #include "real/harness/server/own_workload.h"
 #include "scenarios/workload/generated_client.h"
+#include "scenarios/workload/timetable.h"
 
 namespace plumbline::harness {
 namespace {
@@ -26,6 +27,14 @@ Status check_level(const scenarios::GeneratorInfo& workload, const std::string& 
   if (reason.empty()) return {};
   return Error{Errc::kInvalid,
                "--level " + level + " does not fit the workload " + workload.name + ": " + reason};
+}
+
+// Empty if the scenario can have test commands.
+std::string misfit_of_commands(const scenarios::Scenario& scenario, const std::string& level) {
+  if (!scenario.has_server()) return "which only sim --server runs; use that, or a client()";
+  if (scenario.has_crash_points()) return "but crash points need the answers of a client()";
+  if (scenario.workloads.front().clients.low < 1) return "which needs at least one client";
+  return level.empty() ? "" : "which has no history that a level judges; leave out --level";
 }
 
 }  // namespace
@@ -54,6 +63,13 @@ Status fit_to_script(const scenarios::Scenario& scenario, const ServerFile& file
       return refuse(" needs a function fault_" + fault.only + "() in " + file.path());
   }
   const scenarios::WorkloadSpec& spec = scenario.workloads.front();
+  if (spec.kind == scenarios::kCommandsWorkload) {
+    const std::string misfit = misfit_of_commands(scenario, level);
+    return misfit.empty() ? Status() : refuse(" has the workload commands, " + misfit);
+  }
+  if (!file.defines("client"))
+    return refuse(" has the workload " + spec.kind + ", so " + file.path() +
+                  " must define client()");
   const scenarios::GeneratorInfo& workload = *generator_for(spec.kind);
   const Declarations& declared = file.declared();
   if (!declared.serving.empty() && declared.serving.begin()->value > scenario.cluster.nodes.low)

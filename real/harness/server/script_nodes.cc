@@ -135,7 +135,8 @@ bool ScriptRun::is_damaged(NodeId node) const {
 }
 
 bool ScriptRun::refuses_clients(NodeId node) const {
-  if (!script_.is_ready(node)) return true;
+  // Test commands do not show which node has refused them.
+  if (!script_.is_ready(node) || tests() != nullptr) return true;
   if (world_.store != nullptr) return !world_.store->has_recovered();
   const std::string name = file().name_of(node);
   const std::vector<checker::Operation>& operations = world_.recorder.history().operations;

@@ -7,6 +7,7 @@
 
 #include "nodes/base/for_terminal.h"
 #include "real/harness/server/client_protocol.h"
+#include "real/harness/server/command_run.h"
 #include "real/harness/server/script_run.h"
 #include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/run/sim_run.h"
@@ -202,11 +203,23 @@ void ScriptRun::step() {
   for (auto& [node, state] : nodes_) supervise(node, state);
   switch (phase_) {
     case Phase::kStart: return follow_start();
-    case Phase::kPreflight: return follow_preflight();
+    case Phase::kPreflight: return tests() != nullptr ? follow_first_command() : follow_preflight();
     case Phase::kFaults: return follow_faults();
     case Phase::kRecovery:
     case Phase::kEnding: return follow_ending();
   }
+}
+
+// REQUIRES: the nodes are ready.
+bool ScriptRun::may_begin_preflight() {
+  if (nemesis_ == nullptr || tests() == nullptr) return nemesis_ != nullptr;
+  if (tests()->awaits_setup(world_.start_within)) {
+    if (const auto text = tests()->missing_setup(world_.start_within)) fail(failed_start(*text));
+    return false;
+  }
+  const Status begun = tests()->begin();
+  if (!begun) fail(wrong_script(begun.error().detail));
+  return begun.ok();
 }
 
 void ScriptRun::follow_start() {
@@ -214,9 +227,9 @@ void ScriptRun::follow_start() {
                                calm_since(world_.periods) > now() - kStoreObservedAfter;
   const bool are_ready = script_.has_recovered() && !has_old_answers &&
                          (world_.store == nullptr || world_.store->has_recovered());
-  if (are_ready && nemesis_ != nullptr) {
+  if (are_ready && may_begin_preflight()) {
     enter(Phase::kPreflight);
-    if (world_.store == nullptr) begin_rehearsal(file().declared(), stages_);
+    if (world_.store == nullptr && tests() == nullptr) begin_rehearsal(file().declared(), stages_);
     return world_.start_clients();
   }
   if (are_ready || script_.is_setting_up()) began_[Phase::kStart] = now();
@@ -246,19 +259,42 @@ void ScriptRun::follow_preflight() {
   }
   if (stages_.is_rehearsal && stages_.rehearsed.size() < world_.slots.size()) return;
   stages_.is_rehearsal = false;
+  begin_faults();
+}
+
+void ScriptRun::follow_first_command() {
+  const Result<bool> has_succeeded = tests()->follow_first(world_.start_within);
+  if (!has_succeeded) return fail(failed_start(has_succeeded.error().detail));
+  if (*has_succeeded) begin_faults();
+}
+
+void ScriptRun::begin_faults() {
   script_.count_failovers_anew();
   enter(Phase::kFaults);
   stages_.faults_began = now();
   nemesis_->arm();
+  if (are_faults_stopped()) nemesis_->suspend_until(faults_stopped_until_);
+}
+
+void ScriptRun::stop_faults(Duration time) {
+  faults_stopped_until_ = std::max(faults_stopped_until_, now() + time);
+  if (phase_ == Phase::kFaults) nemesis_->suspend_until(faults_stopped_until_);
+}
+
+// Requests without an end would otherwise postpone the final phase for ever.
+bool ScriptRun::were_faults_stopped_too_long() const {
+  return nemesis_->suspended() > quiet_time() + final_phase_of(world_.scenario);
 }
 
 // Faults that wait for the server take their time, and a kind that has not reached it comes again.
 void ScriptRun::follow_faults() {
-  if (!idle_since_ && are_idle(world_.slots, world_.recorder)) idle_since_ = now();
+  if (!idle_since_ && tests() == nullptr && are_idle(world_.slots, world_.recorder))
+    idle_since_ = now();
   const scenarios::Scenario& scenario = world_.scenario;
   const TrueTime end = began_[Phase::kFaults] + final_phase_of(scenario) + nemesis_->postponed();
-  if (now() < end && !skips_faults_) return;
-  if (is_paced(scenario)) {
+  const bool gives_up = were_faults_stopped_too_long();
+  if (now() < end && !skips_faults_ && !gives_up) return;
+  if (is_paced(scenario) && !gives_up) {
     // The evidence of the last fault needs one more step.
     if (!std::exchange(were_faults_done_, nemesis_->is_done())) return;
     if (const auto again = further_try(scenario, world_.periods, evident_periods())) {
@@ -283,6 +319,7 @@ bool ScriptRun::may_begin(const scenarios::Fault& fault) const {
   for (const scenarios::Server& one : world_.servers) {
     if (!lost.contains(one.node) && !script_.is_ready_since(one.node, since)) return false;
   }
+  if (tests() != nullptr) return since <= now() - kServedFor;
   return !lost.empty() || has_served(world_.recorder.history(), since, now() - kServedFor);
 }
 
@@ -301,8 +338,10 @@ void ScriptRun::follow_ending() {
     if (!absent.contains(node) && !script_.is_ready(node)) stages_.awaits_nodes = true;
   }
   stages_.absent = std::move(absent);
-  if (phase_ == Phase::kEnding) return;
   const Duration waited = now() - began_[Phase::kRecovery];
+  if (tests() != nullptr && phase_ == Phase::kEnding)
+    tests()->follow_ending(!stages_.awaits_nodes, waited > quiet_time() / 2);
+  if (phase_ == Phase::kEnding) return;
   if (world_.store == nullptr || waited > quiet_time() / 2 ||
       (waited > kStoreObservedAfter && has_recovered())) {
     enter(Phase::kEnding);
@@ -331,7 +370,8 @@ bool ScriptRun::must_stop() const {
   if (failure_ || phase_ != Phase::kEnding) return failure_.has_value();
   const Duration starts = world_.clients.slowest_start * (2 * std::ssize(world_.servers));
   const Duration repair = stages_.may_refuse.empty() ? Duration() : repair_time();
-  return now() > began_.at(Phase::kEnding) + quiet_time() + starts + repair;
+  const std::optional<TrueTime> last = tests() != nullptr ? tests()->last_began() : std::nullopt;
+  return now() > last.value_or(began_.at(Phase::kEnding)) + quiet_time() + starts + repair;
 }
 
 void ScriptRun::stop() {

@@ -63,6 +63,9 @@ class ScriptRun {
   Phase phase() const { return phase_; }
   // When that phase has begun.
   std::optional<TrueTime> began(Phase phase) const;
+  // A program asks for a time without faults.
+  void stop_faults(Duration time);
+  bool are_faults_stopped() const { return now() < faults_stopped_until_; }
   // For Cluster::is_ready_for().
   bool may_begin(const scenarios::Fault& fault) const;
   // After the faults: whether each node serves that has to.
@@ -148,16 +151,21 @@ class ScriptRun {
   };
 
   const ServerFile& file() const { return script_.file(); }
+  CommandRun* tests() const { return world_.clients.tests.get(); }
   TrueTime now() const { return world_.cluster.now(); }
   Duration quiet_time() const { return milliseconds(world_.scenario.quiet_ms); }
   // For so long after the last fault, a damaged node may be busy with its repair.
   Duration repair_time() const { return quiet_time() / 3; }
   std::string log_of(const std::string& name) const { return world_.folder + "/" + name + ".log"; }
+  bool were_faults_stopped_too_long() const;
   void fail(programs::Failure failure);
 
   void enter(Phase phase);
+  bool may_begin_preflight();
   void follow_start();
+  void follow_first_command();
   void follow_preflight();
+  void begin_faults();
   void follow_faults();
   void follow_ending();
 
@@ -181,6 +189,7 @@ class ScriptRun {
   Phase phase_ = Phase::kStart;
   std::map<Phase, TrueTime> began_;
   bool skips_faults_ = false;
+  TrueTime faults_stopped_until_;
   bool were_faults_done_ = false;       // at the last step
   std::optional<TrueTime> idle_since_;  // when all clients had used up their operations
   std::map<std::string, NodeId> writers_elsewhere_;  // by path

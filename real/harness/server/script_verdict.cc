@@ -12,6 +12,7 @@
 #include "checker/history/text.h"
 #include "checker/verdict/loss.h"
 #include "nodes/base/for_terminal.h"
+#include "real/harness/server/command_run.h"
 #include "real/harness/server/own_check.h"
 #include "real/harness/server/own_workload.h"
 #include "real/harness/server/script_phases.h"
@@ -19,6 +20,7 @@
 #include "scenarios/run/identity.h"
 #include "scenarios/run/stuck.h"
 #include "scenarios/spec/fault_kinds.h"
+#include "scenarios/workload/timetable.h"
 
 namespace plumbline::harness {
 namespace {
@@ -83,7 +85,8 @@ checker::CheckResult check_script_history(const scenarios::Scenario& scenario,
                                           bool has_lost_all_nodes) {
   checker::CheckResult checked;
   checked.operations = history.operations.size();
-  if (scenario.workloads.front().kind != kOwnWorkload)
+  const std::string& workload = scenario.workloads.front().kind;
+  if (workload != kOwnWorkload && workload != scenarios::kCommandsWorkload)
     checked = checker::check_history(history, options);
   checked.add(std::move(own_reports));
   if (std::ranges::any_of(history.operations, checker::is_final_read)) return checked;
@@ -209,7 +212,8 @@ void decide(const RunEnd& end, const scenarios::Recorder& recorder, RunResult& r
   if (end.untested) return give(RunVerdict::kIndeterminate, {"vacuous", *end.untested, {}});
   if (found != nullptr)
     return give(RunVerdict::kIndeterminate, {found->property, found->sentence, {}});
-  const std::optional<std::string> why = scenarios::vacuous(result);
+  const std::optional<std::string> why =
+      end.needs_operations ? scenarios::vacuous(result) : std::nullopt;
   why ? give(RunVerdict::kIndeterminate, {"vacuous", *why, {}}) : give(RunVerdict::kPass, {});
 }
 
@@ -333,6 +337,8 @@ std::optional<std::string> ScriptRun::doubt() const {
 std::optional<std::string> ScriptRun::find_untested(const RunResult& result) const {
   const scenarios::Scenario& scenario = world_.scenario;
   if (auto idle = describe_idle_clients(world_.periods, idle_since_)) return idle;
+  if (were_faults_stopped_too_long() && lack_of_evidence(result))
+    return "the programs have stopped the faults for too long; let them ask less often";
   if (auto why = doubt()) return why;
   if (!script_.leaders().was_any_seen() && file().knows_leader() &&
       std::ranges::any_of(scenario.faults, &scenarios::Fault::at_leader))
@@ -363,6 +369,8 @@ std::vector<scenarios::Stall> ScriptRun::stalls() const {
     if (!stages_.awaits_nodes && std::ranges::count(found, text, &scenarios::Stall::text) == 0)
       found.push_back({"unavailable", {}, text});
   }
+  if (tests() != nullptr && !stages_.awaits_nodes)
+    std::ranges::move(tests()->stalls(), std::back_inserter(found));
   if (!found.empty() || world_.store == nullptr || has_recovered()) return found;
   std::istringstream lines(world_.store->describe());
   for (std::string line; std::getline(lines, line);) found.push_back({"not-recovered", {}, line});
@@ -379,14 +387,16 @@ std::optional<scenarios::Violation> ScriptRun::find_standstill() const {
       all.push_back({"client-waits", {}, "c" + std::to_string(slot.id) + " has not finished"});
   }
   if (all.empty()) all.push_back({"not-ready", {}, "a node has just ended"});
-  return scenarios::Violation{.property = "liveness",
-                              .sentence = "unavailable " +
-                                          std::to_string(world_.scenario.quiet_ms / 1000) +
-                                          " s after the last fault" + scenarios::clauses_of(all),
-                              .at = now(),
-                              .stuck = scenarios::without_particulars(all.front().text),
-                              .cause = all.front().kind,
-                              .stalls = all};
+  const bool is_of_command = all.front().kind.starts_with(kEndlessCommand);
+  return scenarios::Violation{
+      .property = "liveness",
+      .sentence = (is_of_command ? "a test command still runs " : "unavailable ") +
+                  std::to_string(world_.scenario.quiet_ms / 1000) + " s after the last fault" +
+                  scenarios::clauses_of(all),
+      .at = now(),
+      .stuck = scenarios::without_particulars(all.front().text),
+      .cause = all.front().kind,
+      .stalls = all};
 }
 
 // ---- the verdict ----
@@ -415,11 +425,12 @@ void ScriptRun::judge(const checker::CheckOptions& options,
   if (is_interrupted || failure_) drop_final_reads(result.history);
   result.checked = check_script_history(world_.scenario, result.history, options,
                                         std::move(own_reports), has_lost_all_nodes());
-  decide({is_interrupted, failure_, standstill_, find_untested(result)}, world_.recorder, result);
+  decide({is_interrupted, failure_, standstill_, find_untested(result), tests() == nullptr},
+         world_.recorder, result);
   result.cautions = list_cautions(options, result);
   if (result.verdict != RunVerdict::kPass) return;
-  result.sentence =
-      "tested: " + describe_tested(result, script_, stages_, world_.describe_evidence());
+  result.sentence = "tested: " + (tests() != nullptr ? tests()->describe_tested() + "; " : "") +
+                    describe_tested(result, script_, stages_, world_.describe_evidence());
   const auto doubt_durability = [&](const std::string& reason, const std::string& advice) {
     std::erase_if(result.checked.reports,
                   [](const checker::Report& one) { return one.property == "durability"; });
@@ -457,6 +468,13 @@ std::vector<std::string> ScriptRun::cautions_about_nodes(const RunResult& result
 std::vector<std::string> ScriptRun::list_cautions(const checker::CheckOptions& options,
                                                   const RunResult& result) const {
   std::vector<std::string> cautions = cautions_about_nodes(result);
+  if (tests() != nullptr)
+    std::ranges::move(tests()->cautions(world_.periods), std::back_inserter(cautions));
+  if (were_faults_stopped_too_long()) {
+    cautions.emplace_back(
+        "requests to stop faults took more than --time and RECOVER_WITHIN together, so the "
+        "remaining faults were left out");
+  }
   for (const std::string& name : file().helpers())
     cautions.push_back("the script calls its function " + name +
                        "() itself, so plumbline does not");

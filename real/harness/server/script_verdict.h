@@ -29,6 +29,7 @@ struct RunEnd {
   std::optional<programs::Failure> failure = {};
   std::optional<scenarios::Violation> standstill = {};
   std::optional<std::string> untested = {};  // why the run is no pass
+  bool needs_operations = true;              // of each function, one that has succeeded
 };
 // Sets the verdict of a result that has its checks. Only a wrong script or client hides a
 // violation.

@@ -15,6 +15,7 @@
 #include "real/harness/server/own_workload.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/system/system.h"
+#include "scenarios/workload/timetable.h"
 
 namespace plumbline::harness {
 namespace {
@@ -159,7 +160,8 @@ Status ServerFile::name_nodes(const std::map<std::string, std::string>& values) 
 }
 
 bool ServerFile::checks(const std::string& workload) const {
-  return defines("check") && defines("generate") == (workload == kOwnWorkload);
+  return defines("check") && workload != scenarios::kCommandsWorkload &&
+         defines("generate") == (workload == kOwnWorkload);
 }
 
 Result<ServerFile> ServerFile::read(const std::string& path) { return read_with(path, {}); }

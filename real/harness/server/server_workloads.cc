@@ -1,6 +1,7 @@
 #include "real/harness/server/server_workloads.h"
 
 #include "real/harness/server/client_process.h"
+#include "real/harness/server/command_client.h"
 #include "real/harness/server/own_workload.h"
 #include "scenarios/workload/generated_client.h"
 #include "scenarios/workload/generators.h"
@@ -18,6 +19,7 @@ std::vector<scenarios::Workload> server_workloads(const ServerFile& file,
     workloads.push_back(scenarios::generated_workload(generator.name, connect));
   if (file.defines("generate"))
     workloads.push_back(scenarios::generated_workload(own_generator(), connect));
+  workloads.push_back(commands_workload());
   return workloads;
 }
 

@@ -1,0 +1,147 @@
+#include "real/harness/server/test_templates.h"
+
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "nodes/base/for_terminal.h"
+
+namespace plumbline::harness {
+namespace {
+
+constexpr std::pair<std::string_view, CommandKind> kCommandPrefixes[] = {
+    {"first_", CommandKind::kFirst},          {"parallel_driver_", CommandKind::kParallel},
+    {"serial_driver_", CommandKind::kSerial}, {"singleton_driver_", CommandKind::kSingleton},
+    {"anytime_", CommandKind::kAnytime},      {"eventually_", CommandKind::kEventually},
+    {"finally_", CommandKind::kFinally}};
+
+std::string advice_for_names() {
+  std::string text = "the name of a command begins with ";
+  for (const auto& [prefix, kind] : kCommandPrefixes) text.append(prefix).append(", ");
+  return text + "and that of another program with helper_";
+}
+
+std::optional<CommandKind> kind_of_command(std::string_view name) {
+  for (const auto& [prefix, kind] : kCommandPrefixes) {
+    if (name.starts_with(prefix)) return kind;
+  }
+  return std::nullopt;
+}
+
+// What a host sees at a path.
+struct HostFile {
+  std::filesystem::file_status status = {};
+  std::set<std::string> names = {};  // of a folder, without helpers and hidden files
+  std::string first_line = {};       // of a file
+};
+
+// A link with an absolute target leads to the host's file, and not to the machine's.
+HostFile look_at(const std::string& root, const std::string& path) {
+  const int top = ::open(root.c_str(), O_PATH | O_CLOEXEC);
+  open_how how{.flags = O_PATH | O_CLOEXEC, .mode = 0, .resolve = RESOLVE_IN_ROOT};
+  long found = -1;
+  do {
+    found = ::syscall(SYS_openat2, top, path.c_str(), &how, sizeof how);
+  } while (found < 0 && errno == EAGAIN);  // after any rename on the machine
+  ::close(top);
+  if (found < 0) return {};
+  const std::string ours = "/proc/self/fd/" + std::to_string(found);
+  std::error_code ignored;
+  HostFile file{std::filesystem::status(ours, ignored)};
+  if (is_regular_file(file.status)) {
+    char line[256] = {};
+    std::ifstream(ours).get(line, sizeof line);
+    file.first_line = line;
+  }
+  for (const auto& entry : std::filesystem::directory_iterator(ours, ignored)) {
+    const std::string name = entry.path().filename();
+    if (!name.starts_with("helper_") && !name.starts_with('.')) file.names.insert(name);
+  }
+  ::close(static_cast<int>(found));
+  return file;
+}
+
+Status add_command(const CommandFolder& folder, const std::string& template_name,
+                   const std::filesystem::path& path, TestTemplates& all) {
+  using std::filesystem::perms;
+  const HostFile file = look_at(folder.root, path);
+  const std::string name = path.filename();
+  const std::optional<CommandKind> kind = kind_of_command(name);
+  const std::string shown = for_terminal(path.native()) + folder.place;
+  const bool is_executable = is_regular_file(file.status) &&
+                             (file.status.permissions() & perms::owner_exec) != perms::none;
+  const bool is_script = file.first_line.starts_with("#!");
+  const bool is_program = is_script || file.first_line.starts_with("\177ELF");
+  const auto refuse = [&](const char* problem) {
+    return Error{Errc::kInvalid, "the test command " + shown + problem};
+  };
+  if (!kind && is_executable)
+    all.cautions.push_back(shown + " never runs, because " + advice_for_names());
+  if (!kind || is_directory(file.status)) return {};
+  if (!is_regular_file(file.status)) return refuse(" leads to no file; correct the link");
+  if (!is_executable && !is_program) {
+    all.cautions.push_back(shown + " never runs, because it is not executable and has no #! line");
+    return {};
+  }
+  if (!is_executable) return refuse(" is not executable; run chmod +x on it");
+  if (!is_program) return refuse(" does not begin with #!; add a first line such as #!/bin/sh");
+  if (is_script && file.first_line.ends_with('\r'))
+    return refuse(" has the line ends of Windows (CRLF); convert them, as with dos2unix");
+  all.by_name[for_terminal(template_name)].push_back(
+      {*kind, for_terminal(name), path, folder.host});
+  return {};
+}
+
+std::size_t count_commands(const TestTemplates& all) {
+  std::size_t count = 0;
+  for (const auto& [name, commands] : all.by_name) count += commands.size();
+  return count;
+}
+
+Status add_templates(const CommandFolder& folder, TestTemplates& all) {
+  const HostFile top = look_at(folder.root, folder.path);
+  const std::size_t before = count_commands(all);
+  const auto is_command = [&](const std::string& name) {
+    return kind_of_command(name) &&
+           !is_directory(look_at(folder.root, folder.path + "/" + name).status);
+  };
+  const bool is_template = std::ranges::any_of(top.names, is_command);
+  const std::string shown = for_terminal(folder.path) + folder.place;
+  if (is_template && !folder.is_declared)
+    all.cautions.push_back("the commands directly in " + shown + " never run; give them a folder");
+  for (const std::string& name :
+       is_template&& folder.is_declared ? std::set{std::string()} : top.names) {
+    const std::filesystem::path one = std::filesystem::path(folder.path) / name;
+    for (const std::string& file : look_at(folder.root, one).names) {
+      if (Status added = add_command(folder, name, one / file, all); !added) return added;
+    }
+  }
+  if (count_commands(all) > before || (!folder.is_declared && top.names.empty())) return {};
+  const std::string problem =
+      shown + (is_directory(top.status) ? " has no executable test command; " + advice_for_names()
+                                        : " is no folder; correct TEST_COMMANDS");
+  if (folder.is_declared) return Error{Errc::kInvalid, problem};
+  all.cautions.push_back(problem);
+  return {};
+}
+
+}  // namespace
+
+Result<TestTemplates> find_templates(const std::vector<CommandFolder>& folders) {
+  TestTemplates all;
+  for (const CommandFolder& folder : folders) {
+    if (const Status added = add_templates(folder, all); !added) return added.error();
+  }
+  return all;
+}
+
+}  // namespace plumbline::harness

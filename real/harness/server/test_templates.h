@@ -1,0 +1,42 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "nodes/base/ids.h"
+#include "nodes/base/result.h"
+#include "real/harness/server/command_schedule.h"
+
+// Finds the test commands in the files of hosts (docs/testing/test-commands.md).
+namespace plumbline::harness {
+
+inline constexpr const char* kTemplatesFolder = "/opt/antithesis/test/v1";
+
+struct CommandFolder {
+  std::optional<NodeId> host;  // none: beside the clients
+  std::string place;           // for messages: " on n1", or empty
+  std::string root;            // under which this process finds the files of that host
+  std::string path;
+  // By the script. It must then have commands, and may itself be a template.
+  bool is_declared = false;
+};
+
+struct TestCommand {
+  CommandKind kind;
+  std::string name;  // of its file, fit for a terminal
+  std::string path;
+  std::optional<NodeId> host;
+};
+
+struct TestTemplates {
+  // None is empty. The declared folders that are templates form the one without a name.
+  std::map<std::string, std::vector<TestCommand>> by_name = {};
+  std::vector<std::string> cautions = {};  // about files that may be meant as commands
+};
+
+// Errors: kInvalid, for a command that cannot start, or a declared folder without any.
+Result<TestTemplates> find_templates(const std::vector<CommandFolder>& folders);
+
+}  // namespace plumbline::harness

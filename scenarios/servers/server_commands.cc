@@ -1,0 +1,66 @@
+// The part of ServerCluster that finds its test commands, and gives them their hosts.
+
+#include <filesystem>
+
+#include "nodes/base/hash.h"
+#include "real/harness/launch_command.h"
+#include "real/harness/server/command_run.h"
+#include "scenarios/servers/server_cluster.h"
+#include "scenarios/workload/timetable.h"
+#include "sim/simulated_code.h"
+
+namespace plumbline::servers {
+
+bool ServerCluster::has_test_commands() const {
+  return has_script_clients() && scenario().workloads.front().kind == scenarios::kCommandsWorkload;
+}
+
+std::vector<harness::CommandFolder> ServerCluster::command_folders() const {
+  std::vector<harness::CommandFolder> folders;
+  const auto add = [&](std::optional<NodeId> host, const std::string& declared) {
+    const std::filesystem::path here = std::filesystem::path(file().path()).parent_path();
+    folders.push_back({host, host ? " on " + scenario().node_name(host->value) : "",
+                       commands_->hosts().root_of(host.value_or(kScriptNode)),
+                       declared.empty() ? harness::kTemplatesFolder : (here / declared).string(),
+                       !declared.empty()});
+  };
+  if (!file().declared().test_commands.empty()) add({}, file().declared().test_commands);
+  for (NodeId node(1); const auto& layout : server_->hosts.layouts) {
+    if (!layout.image.empty() || !layout.mounts.empty()) add(node, "");
+    ++node.value;
+  }
+  return folders;
+}
+
+void ServerCluster::prepare_commands() {
+  const auto find = [this] {
+    const sim::OutsideScope outside;
+    return harness::find_templates(command_folders());
+  };
+  const auto program_of = [this](const harness::TestCommand& command) {
+    return server_->command(command.host.value_or(NodeId(1)),
+                            "exec " + harness::quote_for_shell(command.path));
+  };
+  const auto life_of = [this](NodeId node) -> std::optional<std::uint64_t> {
+    if (!simulation().is_up(node)) return std::nullopt;
+    return simulation().incarnation(node).value;
+  };
+  script_clients_.tests = std::make_shared<harness::CommandRun>(
+      harness::CommandWorld{scenario(), recorder(), random(), *commands_, find, program_of, life_of,
+                            server_->reports_setup});
+}
+
+void ServerCluster::describe_commands(PreparedServer& server) const {
+  const harness::CommandRun* const tests = script_clients_.tests.get();
+  if (tests == nullptr) return;
+  server.reports_setup = tests->has_reported_setup();
+  for (const auto& [name, commands] : tests->templates().by_name) {
+    for (const harness::TestCommand& one : commands) {
+      if (one.host) server.hosts_with_commands.insert(*one.host);
+      std::uint64_t& hash = server.inputs["the list of test commands"];
+      hash = combine(hash_bytes(name + "/" + one.name, hash), one.host.value_or(NodeId()).value);
+    }
+  }
+}
+
+}  // namespace plumbline::servers

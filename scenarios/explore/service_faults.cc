@@ -76,7 +76,12 @@ std::vector<std::uint32_t> exposed_nodes(const Scenario& scenario) {
 
 void aim_at_services(Scenario& drawn, KeyedRandom& random) {
   const std::vector<std::uint32_t> exposed = exposed_nodes(drawn);
-  if (exposed.empty()) return drawn.faults.clear();
+  // All nodes may have the same image, and so test commands. Their network can still fail.
+  if (exposed.empty()) {
+    std::erase_if(drawn.faults,
+                  [](const Fault& one) { return family_of(one.kind) != FaultFamily::kNetwork; });
+    return;
+  }
   for (Fault& fault : drawn.faults)
     aim(fault, exposed, static_cast<std::size_t>(drawn.cluster.nodes.low), random);
   // A given length is what the user wants, and a fault that awaits a failover is long anyway.

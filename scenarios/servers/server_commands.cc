@@ -24,9 +24,11 @@ std::vector<harness::CommandFolder> ServerCluster::command_folders() const {
                        declared.empty() ? harness::kTemplatesFolder : (here / declared).string(),
                        !declared.empty()});
   };
-  if (!file().declared().test_commands.empty()) add({}, file().declared().test_commands);
+  const auto& declared = file().declared().test_commands;
+  for (const auto& [host, folder] : declared) add(host, folder);
   for (NodeId node(1); const auto& layout : server_->hosts.layouts) {
-    if (!layout.image.empty() || !layout.mounts.empty()) add(node, "");
+    if (!declared.contains(node) && (!layout.image.empty() || !layout.mounts.empty()))
+      add(node, "");
     ++node.value;
   }
   return folders;
@@ -38,8 +40,11 @@ void ServerCluster::prepare_commands() {
     return harness::find_templates(command_folders());
   };
   const auto program_of = [this](const harness::TestCommand& command) {
-    return server_->command(command.host.value_or(NodeId(1)),
-                            "exec " + harness::quote_for_shell(command.path));
+    if (command.host) return file().program_on(server_->addresses, *command.host, {command.path});
+    return harness::ChildOptions{harness::ServerFile::kShell,
+                                 file().arguments(server_->addresses, NodeId(1),
+                                                  "exec " + harness::quote_for_shell(command.path)),
+                                 {}};
   };
   const auto life_of = [this](NodeId node) -> std::optional<std::uint64_t> {
     if (!simulation().is_up(node)) return std::nullopt;

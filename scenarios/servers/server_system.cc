@@ -62,6 +62,7 @@ std::string problem_of_server(const Scenario& scenario) {
 }
 
 void spare_hosts_with_commands(const PreparedServer& server, scenarios::ServerSpec& spec) {
+  if (server.file.declared().spares_none) return;
   for (const NodeId node : server.hosts_with_commands) {
     if (std::ranges::count(spec.spared, node.value) == 0) spec.spared.push_back(node.value);
   }

@@ -214,6 +214,12 @@ std::vector<std::string> CommandRun::cautions(
         "no last command has run: eventually_ needs a driver before it, and finally_ needs a run "
         "in which no command was killed");
   }
+  const std::size_t spared = world_.scenario.program->server->spared.size();
+  if (has_commands() && std::cmp_equal(spared, world_.scenario.cluster.nodes.low)) {
+    all.emplace_back(
+        "only the network gets faults, because each node is spared or has test commands; "
+        "SPARED_NODES=none lets faults stop them");
+  }
   const auto meets_fault = [&](const Started& one) {
     const checker::Operation& op = operation_of(one);
     return std::ranges::any_of(periods, [&](const scenarios::FaultPeriod& period) {

@@ -83,8 +83,14 @@ Hint read_names(Setting value, Declarations& all) {
   return misfit_of_service_names(all.node_names);
 }
 
+Hint read_spared(Setting value, Declarations& all) {
+  all.spares_none = value == "none";
+  if (!all.spares_none) all.spared = words_of(value);
+  return {};
+}
+
 Hint read_test_commands(Setting value, Declarations& all) {
-  all.test_commands = value;
+  all.test_commands[std::nullopt] = value;
   return {};
 }
 
@@ -119,7 +125,7 @@ constexpr Declaration kDeclarations[] = {
     {"FAIL_ON_LOG", read_pattern},
     {"HOST_FOLDERS", read_list<&Declarations::host_folders>},
     {"NODE_NAMES", read_names},
-    {"SPARED_NODES", read_list<&Declarations::spared>},
+    {"SPARED_NODES", read_spared},
 };
 
 }  // namespace

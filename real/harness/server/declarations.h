@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -29,10 +30,12 @@ struct Declarations {
   std::vector<std::string> files_to_damage = {};
   std::vector<std::string> logs = {};
   std::optional<Pattern> fail_on_log = {};
-  std::string test_commands = {};  // a folder
+  // Their folders, by the node on whose host they run. Without a node: beside the clients.
+  std::map<std::optional<NodeId>, std::string> test_commands = {};
   std::vector<std::string> host_folders = {};
   std::vector<std::string> node_names = {};
   std::vector<std::string> spared = {};  // names of nodes
+  bool spares_none = false;              // not even those with test commands
 
   static std::vector<std::string> variables();
   // An empty value leaves the default. Errors: kInvalid, with a line that begins with "sets".

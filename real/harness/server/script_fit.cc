@@ -30,10 +30,15 @@ Status check_level(const scenarios::GeneratorInfo& workload, const std::string& 
 }
 
 // Empty if the scenario can have test commands.
-std::string misfit_of_commands(const scenarios::Scenario& scenario, const std::string& level) {
+std::string misfit_of_commands(const scenarios::Scenario& scenario, const Declarations& declared,
+                               const std::string& level) {
   if (!scenario.has_server()) return "which only sim --server runs; use that, or a client()";
   if (scenario.has_crash_points()) return "but crash points need the answers of a client()";
   if (scenario.workloads.front().clients.low < 1) return "which needs at least one client";
+  for (const auto& [node, folder] : declared.test_commands) {
+    if (node && node->value > scenario.cluster.nodes.low)
+      return "but no node for TEST_COMMANDS_n" + std::to_string(node->value) + "; raise --nodes";
+  }
   return level.empty() ? "" : "which has no history that a level judges; leave out --level";
 }
 
@@ -64,7 +69,7 @@ Status fit_to_script(const scenarios::Scenario& scenario, const ServerFile& file
   }
   const scenarios::WorkloadSpec& spec = scenario.workloads.front();
   if (spec.kind == scenarios::kCommandsWorkload) {
-    const std::string misfit = misfit_of_commands(scenario, level);
+    const std::string misfit = misfit_of_commands(scenario, file.declared(), level);
     return misfit.empty() ? Status() : refuse(" has the workload commands, " + misfit);
   }
   if (!file.defines("client"))

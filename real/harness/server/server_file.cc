@@ -7,7 +7,9 @@
 #include <fstream>
 #include <iterator>
 #include <sstream>
+#include <string_view>
 
+#include "nodes/base/parse_number.h"
 #include "real/asio/typed_file.h"
 #include "real/harness/hosts/host_folders.h"
 #include "real/harness/hosts/network_scripts.h"
@@ -39,11 +41,32 @@ std::set<std::string> names_after(const std::string& prefix, const std::string& 
 // A node of NODE_NAMES may have its own version of these, such as start_db.
 constexpr std::array kFunctionsOfNodes = {"setup", "start", "ready", "leader"};
 
+constexpr const char* kCommandsOfNode = "TEST_COMMANDS_";
+
 // As it stands in the names of functions and variables.
 std::string as_identifier(std::string name) {
   std::ranges::replace_if(
       name, [](char c) { return c == '-' || c == '.'; }, '_');
   return name;
+}
+
+Status place_test_commands(const std::map<std::string, std::string>& values,
+                           Declarations& declared) {
+  for (const auto& [variable, folder] : values) {
+    if (!variable.starts_with(kCommandsOfNode) || folder.empty()) continue;
+    const std::string name = variable.substr(std::string_view(kCommandsOfNode).size());
+    const auto& names = declared.node_names;
+    const auto named = std::ranges::find(names, name, as_identifier);
+    const std::uint32_t node =
+        named != names.end()    ? static_cast<std::uint32_t>(named - names.begin() + 1)
+        : name.starts_with('n') ? parse_number<std::uint32_t>(name.substr(1)).value_or(0)
+                                : 0;
+    if (node == 0)
+      return Error{Errc::kInvalid, "sets " + variable + ", but has no node " + name +
+                                       "; use a name of NODE_NAMES, or one such as n1"};
+    declared.test_commands[NodeId(node)] = folder;
+  }
+  return {};
 }
 
 // Scripts are older than some of the functions that Plumbline calls, and may use their names.
@@ -124,12 +147,13 @@ Status ServerFile::read_inspection(const std::string& output) {
   }
   std::map<std::string, std::string> values;
   for (const std::string& name : variables_of_nodes()) values[name] = next();
+  if (Status placed = place_test_commands(values, declared_); !placed) return placed;
   return name_nodes(values);
 }
 
 std::vector<std::string> ServerFile::variables_of_nodes() const {
   std::vector<std::string> variables;
-  for (const std::string prefix : {"IMAGE_", "ADDRESS_"}) {
+  for (const std::string prefix : {"IMAGE_", "ADDRESS_", kCommandsOfNode}) {
     for (const std::string& name : names_after(prefix, text_)) variables.push_back(prefix + name);
   }
   return variables;

@@ -1,16 +1,14 @@
 #include "scenarios/programs/settle.h"
 
-#include <sys/utsname.h>
-
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 
 #include "nodes/base/for_terminal.h"
 #include "nodes/base/hash.h"
 #include "real/inputs/variables.h"
 #include "scenarios/run/checkout.h"
 #include "sim/supervisor/environment.h"
+#include "sim/supervisor/machine_probe.h"
 
 namespace plumbline::programs {
 namespace {
@@ -113,19 +111,12 @@ std::vector<std::string> environment_of(const ProgramSpec& program) {
 }
 
 real::Inputs settings_of(const ProgramSpec& program) {
-  real::Inputs inputs;
+  real::Inputs inputs = facts_of_machine();
   real::add_variables(environment_of(program), inputs);
   for (std::uint64_t& hash = inputs["the command"]; const std::string& word : program.command)
     hash = hash_bytes(word, hash);
   inputs["the working directory"] =
       hash_bytes(program.shown_as.empty() ? program.folder : program.shown_as);
-  utsname names{};
-  ::uname(&names);
-  inputs["the kernel"] = hash_name(names.release);
-  std::ifstream processors("/proc/cpuinfo");
-  std::string line;
-  while (std::getline(processors, line) && !line.starts_with("model name")) continue;
-  inputs["the processor"] = hash_bytes(line);
   return inputs;
 }
 

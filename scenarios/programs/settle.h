@@ -28,7 +28,7 @@ Status settle_program(scenarios::ProgramSpec& program, std::string_view origin,
 
 // All variables of a settled program, sorted.
 std::vector<std::string> environment_of(const scenarios::ProgramSpec& program);
-// The inputs that are no paths: its command, its variables, the kernel and the processor.
+// The inputs that are no paths: its command, its variables, and the facts of the machine.
 real::Inputs settings_of(const scenarios::ProgramSpec& program);
 
 }  // namespace plumbline::programs

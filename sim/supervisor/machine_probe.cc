@@ -3,10 +3,15 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <sys/auxv.h>
+#include <sys/utsname.h>
+
 #include <algorithm>
 #include <fstream>
 #include <sstream>
 #include <utility>
+
+#include "nodes/base/hash.h"
 
 #ifdef PLUMBLINE_TRACING
 #include <asm/prctl.h>
@@ -44,24 +49,30 @@ bool can_trace() {
 
 bool can_fix_addresses() { return ::personality(ADDR_NO_RANDOMIZE) >= 0; }
 
-bool can_hide_rdrand() { return ::syscall(SYS_arch_prctl, ARCH_SET_CPUID, 0) == 0; }
+bool can_trap_cpuid() { return ::syscall(SYS_arch_prctl, ARCH_SET_CPUID, 0) == 0; }
 
 std::vector<MachineNeed> try_needs() {
-  return {{"ptrace and seccomp",
-           "start the container with --cap-add SYS_PTRACE --security-opt seccomp=unconfined, set "
-           "kernel.yama.ptrace_scope to 0 or 1, or use a node with --lockstep",
-           works_in_child(can_trace), true},
-          {kFixedAddresses, "start the container with --security-opt seccomp=unconfined",
-           works_in_child(can_fix_addresses)},
-          {"a trap for cpuid, which hides rdrand",
-           "use a machine with cpuid_fault in /proc/cpuinfo, or take random numbers from the "
-           R"(kernel, as with std::random_device("/dev/urandom"))",
-           works_in_child(can_hide_rdrand)}};
+  const std::vector<std::string>& missing = fixed_processor().missing_features();
+  return {
+      {"ptrace and seccomp",
+       "start the container with --cap-add SYS_PTRACE --security-opt seccomp=unconfined, set "
+       "kernel.yama.ptrace_scope to 0 or 1, or use a node with --lockstep",
+       works_in_child(can_trace), true},
+      {kFixedAddresses, "start the container with --security-opt seccomp=unconfined",
+       works_in_child(can_fix_addresses)},
+      {fmt::format("a processor with {}", missing.empty()
+                                              ? "x86-64-v3 and AES"
+                                              : fmt::to_string(fmt::join(missing, ", "))),
+       "for runs that repeat elsewhere, use one with x86-64-v3, AES and XSAVEC", missing.empty()}};
 }
+
+bool has_cpuid_trap() { return works_in_child(can_trap_cpuid); }
 #else
 std::vector<MachineNeed> try_needs() {
   return {{"a build for x86-64 with libseccomp", "use a node with --lockstep", false, true}};
 }
+
+bool has_cpuid_trap() { return false; }
 #endif
 
 // Empty if the file is absent, as on a kernel without that setting.
@@ -69,6 +80,39 @@ std::string read_setting(const std::string& path) {
   std::ostringstream text;
   text << std::ifstream(path).rdbuf();
   return text.str();
+}
+
+// Of the first processor.
+std::string line_of_cpuinfo(const std::string& name) {
+  std::ifstream file("/proc/cpuinfo");
+  std::string line;
+  while (std::getline(file, line) && !line.starts_with(name)) continue;
+  return line;
+}
+
+std::uint64_t hash_of_hard_limits() {
+  std::uint64_t hash = 0;
+  for (const int resource : supervisor::kEnforcedLimits) {
+    rlimit limit{};
+    ::getrlimit(resource, &limit);
+    hash = combine(hash, std::min(limit.rlim_max, supervisor::fixed_limits()[resource].rlim_max));
+  }
+  return hash;
+}
+
+real::Inputs find_facts() {
+  utsname names{};
+  ::uname(&names);
+  const auto hash_of = [](const auto& value) { return hash_bytes(fmt::to_string(value)); };
+  return {{"the kernel", hash_name(names.release)},
+          {"the processor", hash_of(line_of_cpuinfo("model name"))},
+          {"the processor's support for x86-64-v3, AES and XSAVEC",
+           hash_of(fixed_processor().cpuinfo())},
+          {"the processor's trap for cpuid in generated code", hash_of(has_cpuid_trap())},
+          {"the processor's size of signal frames",
+           hash_of(::getauxval(supervisor::kAtSignalStackMin))},
+          {"the machine's support for fixed addresses", hash_of(has_fixed_addresses())},
+          {"the user's hard limit of memory or files (ulimit -H)", hash_of_hard_limits()}};
 }
 
 bool is_old_kernel(const std::string& proc) {
@@ -122,6 +166,16 @@ bool has_fixed_addresses() {
   return std::ranges::any_of(probe_machine(), [](const MachineNeed& need) {
     return need.name == kFixedAddresses && need.is_met;
   });
+}
+
+const supervisor::FixedProcessor& fixed_processor() {
+  static const supervisor::FixedProcessor processor(line_of_cpuinfo("flags"));
+  return processor;
+}
+
+const real::Inputs& facts_of_machine() {
+  static const real::Inputs facts = find_facts();
+  return facts;
 }
 
 std::string remedy_for_settings(const std::string& proc) {

@@ -3,6 +3,9 @@
 #include <string>
 #include <vector>
 
+#include "real/inputs/inputs.h"
+#include "sim/supervisor/fixed_machine.h"
+
 namespace plumbline::programs {
 
 // Something that the supervisor asks of the machine.
@@ -18,6 +21,13 @@ struct MachineNeed {
 const std::vector<MachineNeed>& probe_machine();
 // One of these needs. Without it, the number of instructions between two calls does not repeat.
 bool has_fixed_addresses();
+
+// The fixed processor, as far as the real one allows it.
+const supervisor::FixedProcessor& fixed_processor();
+
+// All about this machine that can change a run, although programs see a fixed one. A run records
+// these facts among its inputs.
+const real::Inputs& facts_of_machine();
 
 // Says how to change each setting of this machine that can keep a simulated host from booting.
 // Empty if there is no such setting.

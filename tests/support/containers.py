@@ -15,11 +15,29 @@ number = lib.seccomp_syscall_resolve_name(b"{call}")
 assert lib.seccomp_rule_add_array(rules, 0x50001, number, int({argument} != 0), equals) == 0
 assert lib.seccomp_load(rules) == 0
 os.execv(sys.argv[1], sys.argv[1:])"""
+OTHER_FLAGS = """fpu tsc cx8 cmov clflush mmx fxsr sse sse2 syscall nx rdtscp lm pni pclmulqdq ssse3
+fma cx16 sse4_1 sse4_2 movbe popcnt aes xsave avx f16c rdrand lahf_lm abm bmi1 avx2 bmi2 erms rtm
+avx512f avx512dq avx512cd avx512bw avx512vl xsaveopt xsavec amx_tile"""
 
 
 def forbidding(call, argument=0):
     """The start of a command in which the call fails with EPERM, perhaps for one first argument."""
     return [sys.executable, "-Sc", LAUNCHER.format(call=call, argument=argument)]
+
+
+def other_machine(folder, without=""):
+    """The start of a command that finds another processor in /proc/cpuinfo, another version of the
+    kernel, and other limits. The processor lacks the feature `without`. The instruction cpuid
+    itself cannot be changed without a virtual machine."""
+    if subprocess.call(["unshare", "-Urm", "mount", "--bind", "/dev/null", "/proc/cpuinfo"]) != 0:
+        raise unittest.SkipTest("this machine forbids mounts in a user namespace")
+    flags = [flag for flag in OTHER_FLAGS.split() if flag != without]
+    cpuinfo = folder / "cpuinfo"
+    cpuinfo.write_text(f"vendor_id\t: GenuineIntel\nmodel name\t: Other\nflags\t\t: "
+                       f"{' '.join(flags)}\n")
+    script = ('mount --bind "$0" /proc/cpuinfo && ulimit -s 4096 && ulimit -l 32 && ulimit -c 0 && '
+              'umask 002 && echo 1000 >/proc/self/oom_score_adj && exec "$@"')
+    return ["unshare", "-Urm", "setarch", "--uname-2.6", "bash", "-c", script, str(cpuinfo)]
 
 
 def require_hosts(*plumbline):

@@ -39,6 +39,7 @@ constexpr Treatment kNoChange = fail(EROFS, kFileAdvice);
 constexpr Treatment kOldKernel =
     fail(ENOSYS, "it fails as on an older kernel, which runtimes expect");
 constexpr Treatment kHiddenByLibc = fail(ENOSYS, nullptr);
+constexpr Treatment kNoProtectionKeys = fail(ENOSPC, nullptr);  // as the processor has none
 // Containers forbid these calls too, so servers do without them.
 constexpr Treatment kMissing = fail(ENOSYS, "it fails, as in a container");
 constexpr Treatment kForbidden = fail(EPERM, "it fails, as in a container");
@@ -77,8 +78,16 @@ constexpr Condition kPlainClone = {
           CLONE_SYSVSEM | CLONE_SETTLS | CLONE_PARENT_SETTID | CLONE_CHILD_SETTID |
           CLONE_CHILD_CLEARTID | CLONE_DETACHED | CLONE_IO},
     kOneOf<0>, "with the flags of ordinary threads and processes"};
+constexpr Condition kSmall = {1, ~(kHugePageBytes - 1), kOneOf<0>, ""};
+constexpr Condition kSmallData = {
+    2, PROT_EXEC, kOneOf<0>, "below 2 MiB without `PROT_EXEC`", /*is_negated=*/false, &kSmall};
 // These two cannot let the program write to a file.
-constexpr Condition kNotShared = {3, MAP_SHARED, kOneOf<0>, "without `MAP_SHARED`"};
+constexpr Condition kSmallPrivateData = {3,
+                                         MAP_SHARED,
+                                         kOneOf<0>,
+                                         "below 2 MiB without `PROT_EXEC` and `MAP_SHARED`",
+                                         /*is_negated=*/false,
+                                         &kSmallData};
 constexpr Condition kNotWritable = {2, PROT_WRITE, kOneOf<0>, "without `PROT_WRITE`"};
 template <int kIndex>
 constexpr Condition kLikeFstat = {kIndex, AT_EMPTY_PATH, kOneOf<AT_EMPTY_PATH>,
@@ -99,7 +108,8 @@ constexpr CallRow kRows[] = {
     {6, "lstat", {kAsked, kHex}, to(kPaths), to(kDisk)},
     {7, "poll", {kHex, kInt, kInt}, to(kPolls)},
     {8, "lseek", {kFd, kLong, kInt}, kPass},
-    {9, "mmap", {kHex, kLong, kHex, kHex, kFd, kLong}, kPass, to(kDisk).unless(kNotShared)},
+    {9, "mmap", {kHex, kLong, kHex, kHex, kFd, kLong},
+     to(kMachine).unless(kSmallData), to(kDisk).unless(kSmallPrivateData)},
     {10, "mprotect", {kHex, kLong, kHex}, kPass, to(kDisk).unless(kNotWritable)},
     {11, "munmap", {kHex, kLong}, kPass},
     {12, "brk", {kHex}, kPass},
@@ -191,7 +201,7 @@ constexpr CallRow kRows[] = {
     {94, "lchown", {kPath, kInt, kInt}, to(kReadOnly), to(kDisk)},
     {95, "umask", {kMode}, kPass},
     {96, "gettimeofday", {kHex, kHex}, to(kClocks)},
-    {97, "getrlimit", {kInt, kHex}, kPass},
+    {97, "getrlimit", {kInt, kHex}, to(kMachine)},
     {98, "getrusage", {kInt, kHex}, to(kMachine)},
     {99, "sysinfo", {kHex}, to(kMachine)},
     {100, "times", {kHex}, to(kMachine)},
@@ -243,9 +253,9 @@ constexpr CallRow kRows[] = {
     {146, "sched_get_priority_max", {kInt}, kPass},
     {147, "sched_get_priority_min", {kInt}, kPass},
     {148, "sched_rr_get_interval", {kInt, kHex}, kRefuse},
-    {149, "mlock", {kHex, kLong}, kPass},
+    {149, "mlock", {kHex, kLong}, to(kMachine)},
     {150, "munlock", {kHex, kLong}, kPass},
-    {151, "mlockall", {kHex}, kPass},
+    {151, "mlockall", {kHex}, to(kMachine)},
     {152, "munlockall", {}, kPass},
     {153, "vhangup", {}, kRefuse},
     {154, "modify_ldt", {kInt, kHex, kLong}, kPass},
@@ -254,7 +264,7 @@ constexpr CallRow kRows[] = {
     {157, "prctl", {kInt, kHex, kHex, kHex, kHex}, to(kProcesses), to(kUsers, kProcesses)},
     {158, "arch_prctl", {kHex, kHex}, kRefuse.unless(kKeepsCpuidTrap)},
     {159, "adjtimex", {kHex}, kRefuse, kMissing},
-    {160, "setrlimit", {kInt, kHex}, to(kProcesses)},
+    {160, "setrlimit", {kInt, kHex}, to(kMachine)},
     {161, "chroot", {kPath}, kRefuse, kForbidden},
     {162, "sync", {}, to(kIo), to(kDisk)},
     {163, "acct", {kPath}, kRefuse},
@@ -397,7 +407,7 @@ constexpr CallRow kRows[] = {
     {299, "recvmmsg", {kFd, kHex, kInt, kHex, kTime}, kRefuse, to(kNet).otherwise(kRefuse)},
     {300, "fanotify_init", {kHex, kHex}, kRefuse},
     {301, "fanotify_mark", {kFd, kHex, kHex, kAt, kPath}, kRefuse},
-    {302, "prlimit64", {kInt, kInt, kHex, kHex}, to(kProcesses)},
+    {302, "prlimit64", {kInt, kInt, kHex, kHex}, to(kMachine)},
     {303, "name_to_handle_at", {kAt, kPath, kHex, kHex, kHex}, kRefuse, kMissing},
     {304, "open_by_handle_at", {kFd, kHex, kOpenFlags}, kRefuse},
     {305, "clock_adjtime", {kInt, kHex}, kRefuse, kMissing},
@@ -420,14 +430,14 @@ constexpr CallRow kRows[] = {
     {322, "execveat", {kAt, kExecuted, kWords, kHex, kHex}, to(kProcesses)},
     {323, "userfaultfd", {kHex}, kRefuse, kMissing},
     {324, "membarrier", {kInt, kHex, kInt}, kPass},
-    {325, "mlock2", {kHex, kLong, kHex}, kPass},
+    {325, "mlock2", {kHex, kLong, kHex}, to(kMachine)},
     {326, "copy_file_range", {kFd, kHex, kFd, kHex, kLong, kHex}, kOldKernel, to(kDisk)},
     {327, "preadv2", {kFd, kOutVector, kInt, kLong, kLong, kHex},
      kOldKernel, to(kNet, kDisk).otherwise(kOldKernel)},
     {328, "pwritev2", {kFd, kInVector, kInt, kLong, kLong, kHex},
      kOldKernel, to(kNet, kDisk).otherwise(kOldKernel)},
     {329, "pkey_mprotect", {kHex, kLong, kHex, kInt}, kPass},
-    {330, "pkey_alloc", {kHex, kHex}, kPass},
+    {330, "pkey_alloc", {kHex, kHex}, kNoProtectionKeys},
     {331, "pkey_free", {kInt}, kPass},
     {332, "statx", {kAt, kAsked, kHex, kHex, kHex}, to(kPaths).unless(kLikeFstat<2>), to(kDisk)},
     {333, "io_pgetevents", {kHex, kLong, kLong, kHex, kTime, kHex}, kRefuse, to(kDisk)},
@@ -511,8 +521,11 @@ static_assert(std::ranges::adjacent_find(kRows, std::ranges::greater_equal(), &C
 
 bool Treatment::lets_pass(const Call& call) const {
   if (passes_if == nullptr) return ending == kNeverStops;
-  const Word bits = call.args[passes_if->index] & passes_if->mask;
-  return (std::ranges::count(passes_if->values, bits) > 0) != passes_if->is_negated;
+  for (const Condition* one = passes_if; one != nullptr; one = one->also) {
+    if ((std::ranges::count(one->values, call.args[one->index] & one->mask) > 0) == one->is_negated)
+      return false;
+  }
+  return true;
 }
 
 int CallRow::path_index() const {

@@ -17,6 +17,8 @@
 // - The models of a host see no call of a Maelstrom node.
 namespace plumbline::programs::supervisor {
 
+inline constexpr Word kHugePageBytes = 2 << 20;
+
 // How to read an argument.
 enum class Argument : std::uint8_t {
   kAbsent,
@@ -75,8 +77,9 @@ struct Condition {
   int index;
   Word mask;
   std::span<const Word> values;
-  const char* text;         // for the manual, after "pass"
-  bool is_negated = false;  // only with one value and all bits
+  const char* text;                 // for the manual, after "pass"
+  bool is_negated = false;          // only with one value and all bits
+  const Condition* also = nullptr;  // must hold too; it has one value, and is not negated
 };
 
 // A call that meets `passes_if` goes to the kernel without a stop. Otherwise the handlers see it in

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/supervisor/traced/call_table.h"
+#include "sim/supervisor/traced/memory_map.h"
 #include "sim/supervisor/traced/program.h"
 
 namespace plumbline::programs::supervisor {
@@ -102,12 +103,14 @@ std::optional<std::string> text_of_host_file(Program& program, const Thread& rea
 std::optional<std::string> text_of_machine_file(const Program& program, const std::string& path);
 std::optional<std::string> text_of_thread_file(const Program& program, const Thread& thread,
                                                const std::string& name);
+// Whether the path is below /proc/sys or /sys, and the fixed machine has nothing there.
+bool is_unknown_setting(const std::string& path);
 std::string uuid_line(std::uint64_t bits);
 // Of the real /proc/ID/stat; empty if there is no such thread.
 std::vector<std::string> stat_fields_of(pid_t thread);
 inline constexpr Word kMemoryBytes = Word{4} << 30;  // half of it is free
 
-// process_calls.cc: ids, groups, limits, exits and waits for children.
+// process_calls.cc: ids, groups, exits and waits for children.
 bool handle_process_call(Program& program, Thread& thread, const Call& call);
 // Replaces the real id at `address` by the one that the program knows.
 void translate_id_at(const Program& program, const Thread& thread, Word address);
@@ -134,6 +137,22 @@ void prepare_executable(Program& program, Thread& thread);
 void trap_cpuid(Thread& thread);
 // Returns false unless the thread is at rdtsc, rdtscp or cpuid.
 bool emulate_instruction(Program& program, Thread& thread);
+
+// limit_calls.cc: limits of resources, and locks of memory.
+bool handle_limit_call(Program& program, Thread& thread, const Call& call);
+std::string limits_text(const Thread& thread);
+
+// address_space.cc: places mappings, and hides the real processor from their code.
+// Makes the thread's mmap, which takes no time, and returns the result.
+long attempt_mapping(Program& program, Thread& thread, const Call& call);
+// These two are for the mappings of an exec. The first REQUIRES: within before_entry().
+void unmap_vdso_of_kernel(Thread& thread, const std::vector<Mapping>& mappings);
+void trap_processor_queries(Program& program, const Thread& thread,
+                            const std::vector<Mapping>& mappings);
+// After int3. Returns false unless that stands for cpuid or xgetbv.
+bool answer_processor_query(Thread& thread);
+void answer_cpuid(user_regs_struct& registers);
+std::string maps_text(const Thread& thread);
 
 // dispatch.cc: treats a call as its row of the table says.
 void dispatch_call(Program& program, Thread& thread, const Call& call);

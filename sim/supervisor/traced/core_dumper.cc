@@ -37,18 +37,6 @@ std::string command_line_of(pid_t thread) {
   return line.substr(0, line.find_last_not_of(' ') + 1);
 }
 
-// The kernel's copy names its own vDSO.
-std::string auxiliary_vector_of(const Thread& thread) {
-  std::string bytes = read_in_proc_of(thread.tid(), "auxv");
-  for (std::size_t at = 0; at + sizeof(Elf64_auxv_t) <= bytes.size(); at += sizeof(Elf64_auxv_t)) {
-    Elf64_auxv_t entry{};
-    std::memcpy(&entry, &bytes[at], sizeof entry);
-    if (entry.a_type == AT_SYSINFO_EHDR) entry.a_un.a_val = thread.vdso;
-    std::memcpy(&bytes[at], &entry, sizeof entry);
-  }
-  return bytes;
-}
-
 // Only the thread that has used up the CPU time of a step still runs.
 CoreThread thread_for_core(const Thread& thread) {
   CoreThread stopped{thread.id, thread.registers()};
@@ -66,7 +54,7 @@ CoreProcess process_for_core(const Program& program, const Thread& first) {
                       .parent = first.parent,
                       .name = name_of_thread(program.real_pids.at(first.process)),
                       .command = command_line_of(first.tid()),
-                      .auxiliary_vector = auxiliary_vector_of(first),
+                      .auxiliary_vector = first.auxiliary_vector,
                       .threads = {thread_for_core(first)}};
   for (const auto& [id, thread] : program.threads) {
     if (thread.process == first.process && id != first.id && !thread.has_exited)

@@ -2,7 +2,19 @@
 
 #include <seccomp.h>
 
+#include <vector>
+
 namespace plumbline::programs::supervisor {
+
+namespace {
+
+scmp_arg_cmp test_of(const Condition& condition, Word value) {
+  const auto index = static_cast<unsigned>(condition.index);
+  return condition.is_negated ? scmp_arg_cmp{index, SCMP_CMP_NE, value, 0}
+                              : scmp_arg_cmp{index, SCMP_CMP_MASKED_EQ, condition.mask, value};
+}
+
+}  // namespace
 
 bool install_filter(Passing passing) {
   scmp_filter_ctx filter = ::seccomp_init(SCMP_ACT_TRACE(0));
@@ -19,12 +31,12 @@ bool install_filter(Passing passing) {
       error |= ::seccomp_rule_add(filter, SCMP_ACT_ALLOW, number, 0);
     if (treatment.passes_if == nullptr) continue;
     const Condition& condition = *treatment.passes_if;
-    const auto index = static_cast<unsigned>(condition.index);
     for (const Word value : condition.values) {
-      const scmp_arg_cmp test =
-          condition.is_negated ? scmp_arg_cmp{index, SCMP_CMP_NE, value, 0}
-                               : scmp_arg_cmp{index, SCMP_CMP_MASKED_EQ, condition.mask, value};
-      error |= ::seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, number, 1, &test);
+      std::vector<scmp_arg_cmp> tests = {test_of(condition, value)};
+      for (const Condition* other = condition.also; other != nullptr; other = other->also)
+        tests.push_back(test_of(*other, other->values.front()));
+      error |= ::seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, number,
+                                        static_cast<unsigned>(tests.size()), tests.data());
     }
   }
   error |= ::seccomp_load(filter);

@@ -6,6 +6,7 @@
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -16,6 +17,7 @@
 
 #include "nodes/base/assert.h"
 #include "real/descriptors/close_from.h"
+#include "sim/supervisor/fixed_machine.h"
 #include "sim/supervisor/lines.h"
 
 namespace plumbline::programs::supervisor {
@@ -23,13 +25,6 @@ namespace {
 
 // Any other exit status of the child before its exec is the errno of that exec.
 constexpr int kFilterFailed = 255;
-
-void set_soft_limit(int resource, rlim_t value) {
-  rlimit limit{};
-  ::getrlimit(resource, &limit);
-  limit.rlim_cur = std::min(value, limit.rlim_max);
-  ::setrlimit(resource, &limit);
-}
 
 std::vector<char*> pointers_to(const std::vector<std::string>& words) {
   std::vector<char*> pointers;
@@ -50,10 +45,10 @@ std::vector<char*> pointers_to(const std::vector<std::string>& words) {
   for (int signal = 1; signal < NSIG; ++signal) std::signal(signal, SIG_DFL);
   const sigset_t none{};
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  set_soft_limit(RLIMIT_STACK, 8 << 20);  // decides the addresses of all mappings
-  set_soft_limit(RLIMIT_NOFILE, 1024);
-  set_soft_limit(RLIMIT_AS, RLIM_INFINITY);
-  set_soft_limit(RLIMIT_CORE, 0);
+  for (const int resource : kEnforcedLimits)
+    set_soft_limit(0, resource, fixed_limits()[resource].rlim_cur);
+  set_soft_limit(0, RLIMIT_CORE, 0);
+  ::umask(022);
   std::vector<char*> variables = pointers_to(invocation.environment);
   const std::vector<char*> words = pointers_to(invocation.words);
   environ = variables.data();  // for its PATH
@@ -72,6 +67,14 @@ Stopped cannot_start(const std::string& program, int error) {
 }
 
 }  // namespace
+
+void set_soft_limit(pid_t process, int resource, rlim_t value) {
+  const auto kind = static_cast<decltype(RLIMIT_AS)>(resource);
+  rlimit limit{};
+  ::prlimit(process, kind, nullptr, &limit);
+  limit.rlim_cur = std::min(value, limit.rlim_max);
+  ::prlimit(process, kind, &limit, nullptr);
+}
 
 Tracee launch(const Invocation& invocation, const std::array<int, 3>& streams, Children& children,
               Passing passing) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <sys/resource.h>
+
 #include <array>
 #include <string>
 #include <vector>
@@ -16,6 +18,9 @@ struct Invocation {
   std::string folder = {};  // or empty for that of the supervisor
   bool logs_stdout = false;
 };
+
+// Of a real process, or with 0 of this one, up to its hard limit.
+void set_soft_limit(pid_t process, int resource, rlim_t value);
 
 // Starts a process with these three standard streams, and returns it stopped at its exec.
 // Invariant: the process is traced before it has the filter, and no instruction of the program has

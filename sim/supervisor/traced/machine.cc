@@ -1,8 +1,8 @@
-// Invariants: an executable has its scratch memory, its clock and its random bytes before its first
-// instruction. cpuid traps from its first stop at a call until its next exec.
+// Invariants: an executable has its scratch memory, its clock, its auxiliary vector and its random
+// bytes before its first instruction. Where the kernel can trap cpuid, it does so from the first
+// stop at a call until the next exec.
 
 #include <asm/prctl.h>
-#include <cpuid.h>
 #include <elf.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -15,30 +15,15 @@
 #include <cerrno>
 #include <climits>
 #include <cstring>
+#include <map>
 
 #include "nodes/base/assert.h"
+#include "sim/supervisor/machine_probe.h"
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/host.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
-
-// rdrand and rdseed cannot be trapped, but libraries ask cpuid before they use them.
-void emulate_cpuid(user_regs_struct& registers) {
-  const auto leaf = static_cast<unsigned>(registers.rax);
-  const auto subleaf = static_cast<unsigned>(registers.rcx);
-  unsigned a = 0, b = 0, c = 0, d = 0;
-  __cpuid_count(leaf, subleaf, a, b, c, d);
-  if (leaf == 1) c &= ~bit_RDRND;
-  if (leaf == 7 && subleaf == 0) b &= ~bit_RDSEED;
-  // These fields have the number of the core.
-  if (leaf == 1) b &= 0x00ffffff;
-  if (leaf == 0xb || leaf == 0x1f) d = 0;
-  registers.rax = a;
-  registers.rbx = b;
-  registers.rcx = c;
-  registers.rdx = d;
-}
 
 // Reads a page at a time, because each read is a system call.
 class StackReader {
@@ -58,12 +43,55 @@ class StackReader {
   std::array<Word, kPageBytes / sizeof(Word)> words_{};
 };
 
+// Kernels differ in their entries, and the number of entries moves the stack.
+std::vector<Word> fixed_auxiliary_vector(std::map<Word, Word> real, Word vdso) {
+  // Without a vDSO, a program reads the same times by system calls.
+  std::vector<Word> words = {vdso != 0 ? Word{AT_SYSINFO_EHDR} : AT_IGNORE, vdso};
+  real[kAtSignalStackMin] = kSignalStackMin;
+  real[AT_HWCAP] = fixed_processor().cpuid(1, 0).edx;
+  real[AT_HWCAP2] = 0;
+  for (const Word type :
+       {kAtSignalStackMin, AT_HWCAP,  AT_PAGESZ, AT_CLKTCK, AT_PHDR,     AT_PHENT, AT_PHNUM,
+        AT_BASE,           AT_FLAGS,  AT_ENTRY,  AT_UID,    AT_EUID,     AT_GID,   AT_EGID,
+        AT_SECURE,         AT_RANDOM, AT_HWCAP2, AT_EXECFN, AT_PLATFORM, AT_NULL})
+    words.insert(words.end(), {type, real[type]});
+  return words;
+}
+
+std::string bytes_of_words(const std::vector<Word>& words) {
+  return {reinterpret_cast<const char*>(words.data()), words.size() * sizeof(Word)};
+}
+
+// The stack has argc, the arguments and a null, the variables and a null, the auxiliary vector,
+// and then the random bytes.
+void rewrite_stack(Program& program, Thread& thread) {
+  StackReader stack(thread);
+  const Word old_top = thread.registers().rsp;
+  std::vector<Word> words;
+  Word at = old_top;
+  for (const Word variables = at + (stack.word_at(at) + 2) * sizeof(Word);
+       at <= variables || words.back() != 0; at += sizeof(Word))
+    words.push_back(stack.word_at(at));
+  std::map<Word, Word> real;
+  for (; stack.word_at(at) != AT_NULL; at += sizeof(Elf64_auxv_t))
+    real.insert({stack.word_at(at), stack.word_at(at + sizeof(Word))});
+  thread.auxiliary_vector = bytes_of_words(fixed_auxiliary_vector(real, thread.vdso));
+  const std::string tables = bytes_of_words(words) + thread.auxiliary_vector;
+  const Word random = real.at(AT_RANDOM);
+  const Word top = thread.change_registers().rsp = (random - tables.size()) / 16 * 16;
+  const Word lowest = std::min(top, old_top);
+  thread.write(lowest,
+               std::string(random - lowest, '\0').replace(top - lowest, tables.size(), tables));
+  write_random(program, thread, random, 16);
+}
+
 // Runtimes look up the name of their host, and this one needs no name server.
 utsname name_of_machine(const Program& program) {
-  utsname name{};
-  ::uname(&name);
+  utsname name{.sysname = "Linux", .machine = "x86_64", .domainname = "(none)"};
   const std::string host = program.host != nullptr ? program.host->name() : "localhost";
   std::strncpy(name.nodename, host.c_str(), sizeof name.nodename - 1);
+  std::strncpy(name.release, kKernelRelease, sizeof name.release - 1);
+  std::strncpy(name.version, kKernelVersion, sizeof name.version - 1);
   return name;
 }
 
@@ -116,30 +144,18 @@ void prepare_executable(Program& program, Thread& thread) {
   constexpr Word kSegmentOf64BitCode = 0x33;
   if (thread.registers().cs != kSegmentOf64BitCode) throw cannot_trace("it is a 32-bit program");
   PLUMB_ASSERT(!thread.traps_cpuid);
-  Word vdso = 0;
+  const std::vector<Mapping> mappings = read_mappings(thread.tid());
   thread.before_entry([&] {
+    unmap_vdso_of_kernel(thread, mappings);
     thread.scratch = thread.inject(
         {SYS_mmap, {0, PATH_MAX, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS}});
-    vdso = program.clock_page.map_into(thread, pass_text(thread, program.clock_page.path()));
+    thread.vdso = program.clock_page.map_into(thread, pass_text(thread, program.clock_page.path()));
   });
-  thread.vdso = vdso;
-  // The stack has argc, the arguments and a null, the variables and a null, and the auxiliary
-  // vector.
-  StackReader stack(thread);
-  Word at = thread.registers().rsp;
-  at += (stack.word_at(at) + 2) * sizeof(Word);
-  while (stack.word_at(at) != 0) at += sizeof(Word);
-  for (at += sizeof(Word);; at += sizeof(Elf64_auxv_t)) {
-    const Elf64_auxv_t entry{stack.word_at(at), {stack.word_at(at + sizeof(Word))}};
-    if (entry.a_type == AT_NULL) return;
-    if (entry.a_type == AT_RANDOM) write_random(program, thread, entry.a_un.a_val, 16);
-    if (entry.a_type != AT_SYSINFO_EHDR) continue;
-    // Without a vDSO, a program reads the same times by system calls.
-    thread.store(at, Elf64_auxv_t{vdso != 0 ? entry.a_type : AT_IGNORE, {vdso}});
-  }
+  trap_processor_queries(program, thread, mappings);
+  rewrite_stack(program, thread);
 }
 
-// Some processors lack this trap. probe_machine() reports that.
+// For code that a program generates. Some processors lack this trap, which each run records.
 void trap_cpuid(Thread& thread) {
   PLUMB_ASSERT(thread.traps_cpuid && thread.is_before_call());
   thread.attempt({SYS_arch_prctl, {ARCH_SET_CPUID, 0}});
@@ -160,9 +176,9 @@ bool emulate_instruction(Program& program, Thread& thread) {
     registers.rax = ticks & 0xffffffff;
     registers.rdx = ticks >> 32;
     if (is_rdtscp) registers.rcx = 0;
+    thread.is_at_site = true;
   } else if (code.starts_with("\x0f\xa2")) {
-    program.children.set_own_cpuid_trap(false);
-    emulate_cpuid(registers);
+    answer_cpuid(registers);
   } else {
     return false;
   }
@@ -178,6 +194,7 @@ bool handle_machine_call(Program& program, Thread& thread, const Call& call) {
       fail_unless(static_cast<unsigned>(args[2]) <= 5, EINVAL);  // the valid sets of GRND_ flags
       result = write_random(program, thread, args[0], args[1]);
       break;
+    case SYS_mmap: attempt_mapping(program, thread, call); return true;
     case SYS_getcpu:
       thread.store(args[0], 0);
       thread.store(args[1], 0);
@@ -203,7 +220,7 @@ bool handle_machine_call(Program& program, Thread& thread, const Call& call) {
       break;
     default:
       const std::optional<long> answer = answer_about_scheduling(program, thread, call);
-      if (!answer) return false;
+      if (!answer) return handle_limit_call(program, thread, call);
       result = *answer;
   }
   program.scheduler.count_glance();

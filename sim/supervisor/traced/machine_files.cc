@@ -1,11 +1,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <algorithm>
 #include <fstream>
 #include <map>
 #include <sstream>
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "sim/supervisor/machine_probe.h"
 #include "sim/supervisor/traced/calls.h"
 
 namespace plumbline::programs::supervisor {
@@ -29,15 +31,6 @@ std::string rewrite_lines(const std::string& path,
   return text;
 }
 
-std::string cpuinfo_text() {
-  std::map<std::string, std::string> values = {{"processor", "0"}, {"physical id", "0"},
-                                               {"core id", "0"},   {"siblings", "1"},
-                                               {"cpu cores", "1"}, {"cpu MHz", "1000.000"}};
-  for (const char* name : {"vendor_id", "cpu family", "model", "model name", "cache size", "flags"})
-    values[name];
-  return rewrite_lines("/proc/cpuinfo", values) + "\n";
-}
-
 std::string status_text(const Program& program, const Thread& thread) {
   std::map<std::string, std::string> values = {{"State", "R (running)"},
                                                {"Tgid", std::to_string(thread.process)},
@@ -45,16 +38,18 @@ std::string status_text(const Program& program, const Thread& thread) {
                                                {"PPid", std::to_string(thread.parent)},
                                                {"TracerPid", "0"},
                                                {"Cpus_allowed", "1"},
-                                               {"Cpus_allowed_list", "0"}};
+                                               {"Cpus_allowed_list", "0"},
+                                               {"Mems_allowed", "1"}};
   for (const char* name : {"VmPeak", "VmSize", "VmHWM", "VmRSS", "VmData"})
     values[name] = fmt::format("{} kB", kProcessBytes >> 10);
   for (const char* name : {"Name", "Umask", "Uid", "Gid", "Groups", "Threads", "SigPnd", "ShdPnd",
-                           "SigBlk", "SigIgn", "SigCgt", "CapEff", "Mems_allowed"})
+                           "SigBlk", "SigIgn", "SigCgt", "CapEff"})
     values[name];
   if (program.host != nullptr) {
     for (const auto& [name, ids] :
          {std::pair("Uid", thread.settings.user), {"Gid", thread.settings.group}})
       values[name] = fmt::format("{0}\t{1}\t{2}\t{1}", ids.real, ids.effective, ids.saved);
+    values["CapEff"] = "0000003fffffffff";
     values["Groups"] = fmt::format("{} ", fmt::join(thread.settings.groups, " "));
   }
   return rewrite_lines(fmt::format("/proc/{}/status", thread.tid()), values);
@@ -65,7 +60,8 @@ std::string stat_text(const Program& program, const Thread& thread) {
   std::vector<std::string> fields = stat_fields_of(thread.tid());
   fields.resize(52, "0");
   const auto set = [&](int field, auto value) { fields[field - 1] = fmt::to_string(value); };
-  for (const int counter : {10, 11, 12, 13, 15, 16, 17, 35, 39, 42, 43, 44, 52}) set(counter, 0);
+  for (const int counter : {9, 10, 11, 12, 13, 15, 16, 17, 35, 39, 40, 42, 43, 44, 52})
+    set(counter, 0);
   for (const int group : {5, 6}) set(group, program.id_of(std::stoi(fields[group - 1])));
   set(1, thread.id);
   set(3, 'R');
@@ -76,6 +72,9 @@ std::string stat_text(const Program& program, const Thread& thread) {
   set(22, (kUptimeAtStart + thread.started) / kTick);
   set(23, kProcessBytes);
   set(24, kProcessBytes / kPageBytes);
+  set(25, thread.settings.limits[RLIMIT_RSS].rlim_cur);
+  set(28, fields[48 - 1]);  // the kernel's start of the stack depends on its auxiliary vector
+  set(41, thread.settings.policy);
   return fmt::format("{}\n", fmt::join(fields, " "));
 }
 
@@ -102,19 +101,29 @@ std::optional<std::string> text_of_thread_file(const Program& program, const Thr
                                                const std::string& name) {
   if (name == "/stat") return stat_text(program, thread);
   if (name == "/status") return status_text(program, thread);
+  if (name == "/auxv") return thread.auxiliary_vector;
+  if (name == "/limits") return limits_text(thread);
+  if (name == "/maps") return maps_text(thread);
+  if (name == "/coredump_filter") return "00000033\n";
+  if (name == "/oom_adj" || name == "/oom_score_adj") return "0\n";
   if (name == "/statm") return fmt::format("{0} {0} 0 0 0 {0} 0\n", kProcessBytes / kPageBytes);
   return std::nullopt;
 }
 
+bool is_unknown_setting(const std::string& path) {
+  if (!path.starts_with("/proc/sys/") && !path.starts_with("/sys/")) return false;
+  const std::string folder = path.ends_with('/') ? path : path + "/";
+  const auto has = [&](const std::string& known) { return (known + "/").starts_with(folder); };
+  return !has("/proc/sys/kernel/random/boot_id") && !has("/proc/sys/kernel/random/uuid") &&
+         !has("/sys/devices/system/cpu/cpu0") &&
+         std::ranges::none_of(fixed_kernel_files(), [&](auto& file) { return has(file.first); });
+}
+
 std::optional<std::string> text_of_machine_file(const Program& program, const std::string& path) {
   const Nanos ticks = (kUptimeAtStart + program.scheduler.now()) / kTick;
-  for (const char* list : {"/sys/devices/system/cpu/online", "/sys/devices/system/cpu/possible",
-                           "/sys/devices/system/cpu/present"}) {
-    if (path == list) return "0\n";
-  }
+  if (fixed_kernel_files().contains(path)) return fixed_kernel_files().at(path) + "\n";
   if (path == "/proc/sys/kernel/random/boot_id") return uuid_line(mix(program.boot_id));
-  if (path == "/proc/cpuinfo") return cpuinfo_text();
-  if (path == "/proc/loadavg") return "0.00 0.00 0.00 1/1 1\n";
+  if (path == "/proc/cpuinfo") return fixed_processor().cpuinfo();
   if (path == "/proc/uptime") return fmt::format("{}.{:02} 0.00\n", ticks / 100, ticks % 100);
   if (path == "/proc/stat") {
     return fmt::format(

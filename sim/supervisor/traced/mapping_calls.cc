@@ -71,11 +71,10 @@ void sync_ranges(Mirror& mirror, Thread& thread, std::vector<MappedRange> ranges
 }
 
 void map(Mirror& mirror, ReadOnlyMappings& read_only, Thread& thread, const Call& call) {
-  mirror.program.scheduler.make_call_instant();
+  const long address = attempt_mapping(mirror.program, thread, call);
+  if (address < 0 || (call.args[3] & MAP_SHARED) == 0) return;
   const RealFile file = find_file(mirror.program, thread, call, {.folder = 4});
   if (file.record == nullptr) return;
-  const long address = thread.attempt(call);
-  if (address < 0) return;
   mirror.report_read(file, static_cast<std::int64_t>(call.args[5]), call.args[1]);
   if (call.args[2] & PROT_WRITE) return mirror.watch_pages(file);
   read_only[address] = std::max(read_only[address], address + call.args[1]);

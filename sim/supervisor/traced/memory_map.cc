@@ -17,9 +17,9 @@ Descriptor open_in_proc_of(pid_t thread, const char* name) {
   return Descriptor(::open(fmt::format("/proc/{}/{}", thread, name).c_str(), O_RDONLY | O_CLOEXEC));
 }
 
-std::vector<Mapping> read_smaps(pid_t thread) {
+std::vector<Mapping> read_list_of_mappings(pid_t thread, const char* file) {
   std::vector<Mapping> all;
-  std::ifstream smaps(fmt::format("/proc/{}/smaps", thread));
+  std::ifstream smaps(fmt::format("/proc/{}/{}", thread, file));
   for (std::string line; std::getline(smaps, line);) {
     Mapping one;
     char rights[5] = {};
@@ -43,8 +43,10 @@ std::vector<Mapping> read_smaps(pid_t thread) {
 
 }  // namespace
 
+std::vector<Mapping> read_mappings(pid_t thread) { return read_list_of_mappings(thread, "maps"); }
+
 ProcessMemory::ProcessMemory(pid_t thread)
-    : mappings_(read_smaps(thread)),
+    : mappings_(read_list_of_mappings(thread, "smaps")),
       memory_(open_in_proc_of(thread, "mem")),
       page_map_(open_in_proc_of(thread, "pagemap")) {}
 

@@ -25,6 +25,9 @@ struct Mapping {
   bool has_file() const { return name.starts_with('/'); }
 };
 
+// From /proc/PID/maps, which is much faster to read, and lacks the bytes in use.
+std::vector<Mapping> read_mappings(pid_t thread);
+
 // The memory of a stopped process. Reading it changes nothing that the process could notice.
 class ProcessMemory {
  public:

@@ -17,6 +17,7 @@
 #include <fstream>
 #include <set>
 
+#include "sim/supervisor/fixed_machine.h"
 #include "sim/supervisor/host_protocol.h"
 #include "sim/supervisor/lines.h"
 #include "sim/supervisor/machine_probe.h"
@@ -102,6 +103,9 @@ void mount_kernel_files() {
   }
   cover("/sys", "755");
   fs::create_directories("/sys/devices/system/cpu/cpu0");
+  for (const auto& [path, text] : fixed_kernel_files()) {
+    if (path.starts_with("/sys/")) write_file(path, text + "\n");
+  }
 }
 
 // Packages expect their folders in /run, such as /run/postgresql.
@@ -179,7 +183,7 @@ bool enter_user_namespace() {
 void leave_machine(const std::vector<HostLayout>& servers) {
   require(enter_user_namespace(), "create a user namespace");
   ::umask(022);
-  // Servers size their tables by this limit.
+  // The supervisor holds copies of the descriptors of all hosts.
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max = std::min<rlim_t>(files.rlim_max, 16'384);

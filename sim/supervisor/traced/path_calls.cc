@@ -37,9 +37,7 @@ std::filesystem::path link_to_folder(const Thread& thread, int folder) {
 }
 
 Path translate_path(const Program& program, const Thread& thread, const std::string& given) {
-  // Runtimes would size their heaps by the container's use of memory, which changes.
-  fail_unless(!given.starts_with("/sys/fs/cgroup/"), ENOENT);
-  if (program.host != nullptr && names_sdk_library(given)) return {given, kSdkLibraryPath};
+  fail_unless(!is_unknown_setting(given), ENOENT);
   if (!given.starts_with("/proc/")) return {given, given};
   Path path{given, "/proc"};
   for (const std::string part : std::filesystem::path(given.substr(6))) {
@@ -70,14 +68,11 @@ std::optional<std::string> text_of(const Program& program, const Path& path) {
 // The other files of /proc have counters of the real machine.
 bool is_steady(const Path& path) {
   if (path.owner != nullptr) {
-    return matches_any(path.below_owner,
-                       {"", "/auxv", "/cmdline", "/comm", "/coredump_filter", "/cwd", "/environ",
-                        "/exe", "/fd", "/limits", "/maps", "/oom_*adj"}) ||
+    return matches_any(path.below_owner, {"", "/cmdline", "/comm", "/coredump_filter", "/cwd",
+                                          "/environ", "/exe", "/fd", "/oom_*adj"}) ||
            path.below_owner.starts_with("/fd/");
   }
-  return (path.given.starts_with("/proc/sys/") ||
-          matches_any(path.given, {"/proc/filesystems", "/proc/version"})) &&
-         !matches_any(path.given, {"/proc/sys/fs/*-nr", "/proc/sys/fs/*-state"});
+  return path.given.starts_with("/proc/sys/");
 }
 
 void pass_path(Thread& thread, const Call& call, int index, const Path& path) {

@@ -7,11 +7,13 @@
 
 #include <sys/prctl.h>
 #include <algorithm>
+#include <cerrno>
 #include <climits>
 #include <csignal>
 
 #include "nodes/base/assert.h"
 #include "sim/supervisor/traced/calls.h"
+#include "sim/supervisor/traced/linux_numbers.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -74,11 +76,6 @@ void handle_group_call(Program& program, Thread& thread, const Call& call) {
   if (result > 0) thread.answer(program.id_of(static_cast<pid_t>(result)));
 }
 
-void check_limit(const Thread& thread, int resource, Word limit) {
-  if (resource == RLIMIT_CPU && limit != 0 && thread.load<rlim_t>(limit) != RLIM_INFINITY)
-    throw refused("setrlimit with RLIMIT_CPU", "leave the CPU time unlimited");
-}
-
 void handle_capabilities(Program& program, Thread& thread, const Call& call) {
   const Word address = call.args[0] + sizeof(int);  // the header has a version and an id
   const auto id = thread.load<ThreadId>(address);
@@ -100,6 +97,7 @@ void handle_prctl(Thread& thread, const Call& call) {
     case PR_SET_PDEATHSIG: thread.death_signal = call.int_arg(1); break;
     case PR_GET_PDEATHSIG: thread.store(call.args[1], thread.death_signal); break;
     case PR_SET_PTRACER: break;
+    case kPrGetAuxv: return thread.answer(-EINVAL);  // it has the address of the kernel's vDSO
     default: return;
   }
   thread.answer(0);
@@ -125,8 +123,6 @@ bool handle_process_call(Program& program, Thread& thread, const Call& call) {
     case SYS_setpgid:
     case SYS_getsid:
     case SYS_setsid: handle_group_call(program, thread, call); break;
-    case SYS_setrlimit: check_limit(thread, call.int_arg(0), call.args[1]); break;
-    case SYS_prlimit64: check_limit(thread, call.int_arg(1), call.args[2]); [[fallthrough]];
     case SYS_get_robust_list:
       if (call.int_arg(0) != 0) thread.attempt(call.with(0, program.real_id(call.int_arg(0))));
       break;

@@ -270,6 +270,7 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   if (host != nullptr) child.started = scheduler.now();
   child.scratch = thread.scratch;
   child.vdso = thread.vdso;
+  child.auxiliary_vector = thread.auxiliary_vector;
   child.is_at_site = thread.is_at_site = true;
   child.traps_cpuid = thread.traps_cpuid;
   child.settings = thread.settings;
@@ -316,10 +317,8 @@ void Program::on_exec(Thread& thread) {
 void Program::on_signal(Thread& thread, int signal) {
   siginfo_t info{};
   ::ptrace(PTRACE_GETSIGINFO, thread.tid(), 0, &info);
-  if (signal == SIGSEGV && info.si_code == SI_KERNEL && emulate_instruction(*this, thread)) {
-    thread.is_at_site = true;
-    return;
-  }
+  if (signal == SIGSEGV && info.si_code == SI_KERNEL && emulate_instruction(*this, thread)) return;
+  if (signal == SIGTRAP && info.si_code == SI_KERNEL && answer_processor_query(thread)) return;
   translate_signal(*this, info);
   ::ptrace(PTRACE_SETSIGINFO, thread.tid(), 0, &info);
   note_signal(*this, thread, info);

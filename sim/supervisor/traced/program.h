@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/supervisor/fixed_machine.h"
 #include "sim/supervisor/lines.h"
 #include "sim/supervisor/scheduler.h"
 #include "sim/supervisor/traced/children.h"
@@ -41,6 +42,7 @@ struct ThreadSettings {
   int policy = 0;
   int io_priority = 0;
   int dumpable = 1;
+  Limits limits = fixed_limits();
   Identity user = {};
   Identity group = {};
   std::vector<unsigned> groups = {};
@@ -64,6 +66,7 @@ struct Thread : Tracee {
   // What the call in which it waits returns after SIGSTOP and SIGCONT. Without this, it goes on.
   std::optional<long> result_after_stop;
   Word scratch = 0;  // PATH_MAX bytes of its memory, for the arguments of an attempt
+  std::string auxiliary_vector = {};
   ThreadSettings settings = {};
   ThreadId creator = 0;  // when that thread ends, this process gets `death_signal`
   int death_signal = 0;

@@ -9,9 +9,8 @@ import tempfile
 import unittest
 
 from support import given, main
-from support.containers import forbidding, require_hosts
+from support.containers import forbidding, other_machine, require_hosts
 
-ARCH_SET_CPUID = 0x1012
 SIM = "sim --server server.sh -w set --nodes 1 --clients 1 --time 1 --faults none --seeds 2"
 SECCOMP = "start the container with --security-opt seccomp=unconfined"
 
@@ -69,10 +68,11 @@ class Restrictions(Case):
         with self.assertRaisesRegex(unittest.SkipTest, SECCOMP):
             require_hosts(*forbidding("mount"), given.plumbline)
 
-    def test_a_missing_trap_for_cpuid_is_named_once_and_stops_nothing(self):
-        under = forbidding("arch_prctl", ARCH_SET_CPUID)
+    def test_a_processor_below_the_fixed_one_is_named_once_and_stops_nothing(self):
+        under = other_machine(self.folder, without="avx2")
         for line in ("doctor --server", SIM):
-            self.assertEqual(self.plumbline(line, under=under).count("lacks a trap for cpuid"), 1)
+            told = self.plumbline(line, under=under)
+            self.assertEqual(told.count("lacks a processor with avx2"), 1)
 
 
 class Workflows(Case):

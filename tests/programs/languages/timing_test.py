@@ -107,9 +107,11 @@ class Machine(Case):
         self.assertRegex(told, "(?m)^note: .*lacks fixed addresses.*seccomp=unconfined")
         self.assertRegex(self.results()[0]["sentence"], "may be right.*seccomp=unconfined")
 
-    def test_a_missing_trap_for_cpuid_is_named_once(self):
-        told = self.sim(self.node(), seeds=2, under=forbidding("arch_prctl", ARCH_SET_CPUID))
-        self.assertEqual(told.count("lacks a trap for cpuid"), 1)
+    def test_random_numbers_repeat_without_a_trap_for_cpuid(self):
+        # As std::random_device does, OpenSSL asks cpuid before it uses rdrand.
+        work = "import ssl; mine = [count, ssl.RAND_bytes(8).hex()]"
+        told = self.sim(self.node(work=work), under=forbidding("arch_prctl", ARCH_SET_CPUID))
+        self.assertNotIn("do not repeat", told)
 
     def test_forbidden_tracing_has_a_remedy_in_sim_and_in_doctor(self):
         advice = "lacks ptrace and seccomp.*--cap-add SYS_PTRACE"

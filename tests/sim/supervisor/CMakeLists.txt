@@ -5,4 +5,6 @@ if(SECCOMP_INCLUDE)
   plumbline_script(spin $<TARGET_FILE:supervise> $<TARGET_FILE:spinner>)
   plumbline_script(call_table $<TARGET_FILE:print_calls> $<TARGET_FILE:supervise>
     $<TARGET_FILE:on_hosts> ${CMAKE_CXX_COMPILER})
+  plumbline_script(fixed_machine $<TARGET_FILE:supervise> $<TARGET_FILE:on_hosts>
+    ${CMAKE_CXX_COMPILER})
 endif()

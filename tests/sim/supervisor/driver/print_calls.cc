@@ -37,7 +37,7 @@ const char* name_of(Handler handler) {
 
 std::string describe(const Treatment& treatment) {
   static const std::map<int, std::string> errors = {
-      {ENOSYS, "ENOSYS"}, {EPERM, "EPERM"}, {EROFS, "EROFS"}};
+      {ENOSPC, "ENOSPC"}, {ENOSYS, "ENOSYS"}, {EPERM, "EPERM"}, {EROFS, "EROFS"}};
   std::string text;
   const auto add = [&](const std::string& part) {
     text += (text.empty() ? "" : "; otherwise ") + part;

@@ -9,7 +9,7 @@ import sys
 import tempfile
 import unittest
 
-from support.containers import forbidding
+from support.containers import forbidding, other_machine
 from support.program import given, main
 from support.waiting import SECONDS_MAX, until
 
@@ -107,11 +107,18 @@ class Machine(Case):
         self.assertRegex(told, "(?m)^note: .*lacks fixed addresses.*seccomp=unconfined")
         self.assertRegex(self.results()[0]["sentence"], "may be right.*seccomp=unconfined")
 
-    def test_random_numbers_repeat_without_a_trap_for_cpuid(self):
-        # As std::random_device does, OpenSSL asks cpuid before it uses rdrand.
-        work = "import ssl; mine = [count, ssl.RAND_bytes(8).hex()]"
-        told = self.sim(self.node(work=work), under=forbidding("arch_prctl", ARCH_SET_CPUID))
-        self.assertNotIn("do not repeat", told)
+    def test_a_replay_on_another_machine_is_identical_or_names_the_difference(self):
+        node = self.node(work='mine = [os.uname().release, "aes" in open("/proc/cpuinfo").read()]')
+        self.assertNotIn("do not repeat", self.sim(node, status=1))
+        (run,) = self.folder.glob("out1/runs/*")
+
+        def replay(under):
+            return subprocess.run([*under, given.plumbline, "replay", run], cwd=self.folder,
+                                  text=True, capture_output=True, check=False).stdout
+        without_trap = forbidding("arch_prctl", ARCH_SET_CPUID)
+        self.assertIn("identical to the", replay([*other_machine(self.folder), *without_trap]))
+        self.assertIn("support for x86-64-v3, AES and XSAVEC has changed",
+                      replay(other_machine(self.folder, without="aes")))
 
     def test_forbidden_tracing_has_a_remedy_in_sim_and_in_doctor(self):
         advice = "lacks ptrace and seccomp.*--cap-add SYS_PTRACE"

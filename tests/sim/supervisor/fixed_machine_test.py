@@ -63,6 +63,9 @@ _start:
   xor %edi, %edi
   syscall
 """
+RANDOM_DEVICE = """#include <cstdio>
+#include <random>
+int main() { std::printf("%u\\n", std::random_device()()); }"""
 SHOW_MACHINE = """uname -srvm; cat /proc/cpuinfo /proc/version /proc/filesystems /proc/self/limits \
   /proc/sys/kernel/osrelease /proc/sys/net/core/somaxconn /proc/self/oom_score_adj /proc/self/maps
 ulimit -Ha; umask; getconf -a | grep CACHE; LD_SHOW_AUXV=1 /bin/true | grep -v ID:"""
@@ -105,6 +108,12 @@ class OnNode(Supervised):
         self.build("static", CODE + START, "-static", "-s", has_unwind_table=False)
         lines = self.run_shell("./static | od -An -tx8", forbidding("arch_prctl", ARCH_SET_CPUID))
         self.assertEqual(int(lines[0], 16), int(FEATURES, 16))
+
+    def test_the_seed_decides_the_random_device_of_cpp(self):
+        subprocess.run([given.compiler, "-o", "random", "-xc++", "-"], input=RANDOM_DEVICE,
+                       text=True, cwd=self.folder, check=True)
+        self.assertEqual(self.run_shell("./random"),
+                         self.run_shell("./random", forbidding("arch_prctl", ARCH_SET_CPUID)))
 
     def test_another_processor_kernel_and_shell_change_nothing(self):
         here = self.run_shell(SHOW_MACHINE)

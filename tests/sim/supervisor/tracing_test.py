@@ -188,7 +188,7 @@ class Chance(Supervised):
         nodes[1].step(body=1, seed=2)
         self.assertEqual([a == b for a, b in zip(nodes[0].lines, nodes[1].lines)], [True, False])
 
-    def test_rdtsc_is_simulated_and_rdrand_is_hidden_where_cpuid_traps(self):
+    def test_rdtsc_is_simulated_and_generated_code_has_no_rdrand_where_cpuid_traps(self):
         flags = pathlib.Path("/proc/cpuinfo").read_text().split()
         lines = self.output(python("""
             import mmap

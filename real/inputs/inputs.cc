@@ -83,7 +83,7 @@ std::string fingerprint_of_files(const Inputs& inputs) {
   // A file may have been reached by two paths.
   std::set<std::uint64_t> files;
   for (const auto& [name, hash] : inputs) {
-    if (is_file(name, hash))
+    if (is_file(name, hash) || name.starts_with(kImageInput) || name.starts_with(kServiceInput))
       files.insert(combine(hash, hash_name(name.substr(name.rfind('/') + 1))));
   }
   std::uint64_t sum = 0;

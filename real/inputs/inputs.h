@@ -21,6 +21,10 @@ inline constexpr std::uint64_t kFolderInput = 1;  // also a device or a socket
 // Of a secret, whose hash would let a reader of the file try passwords.
 inline constexpr std::uint64_t kHiddenInput = 0;
 
+// Followed by the name of a node. They count as its files.
+inline constexpr const char* kImageInput = "the image of ";
+inline constexpr const char* kServiceInput = "the service ";
+
 inline bool is_path(const std::string& name) { return !name.starts_with("the "); }
 inline bool is_listing(const std::string& name) { return is_path(name) && name.ends_with('/'); }
 inline bool is_file(const std::string& name, std::uint64_t hash) {

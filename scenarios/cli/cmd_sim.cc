@@ -497,9 +497,10 @@ void add_sim(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<SimArguments>();
   CLI::App* command = app.add_subcommand(
       "sim", "Simulate a cluster for each seed, with faults, and check the results");
-  command->add_option(
-      "SCENARIO", arguments->scenarios,
-      "scenario files, or folders of them (default: " + program.simulated_by_default() + ")");
+  command->add_option("SCENARIO", arguments->scenarios,
+                      std::string("scenario files, or folders of them") +
+                          (program.add_server_options ? ", or a Compose file" : "") +
+                          " (default: " + program.simulated_by_default() + ")");
   std::string default_seeds = std::to_string(kSeedsByDefault);
   if (!program.store_suites.empty())
     default_seeds += "; without SCENARIO " + std::to_string(kSeedsPerStore) + " for each store";

@@ -14,6 +14,7 @@
 #include "scenarios/cli/server_scenario.h"
 #include "scenarios/cli/shared_options.h"
 #include "scenarios/cli/suite_files.h"
+#include "scenarios/compose/config.h"
 #include "scenarios/run/checkout.h"
 #include "scenarios/run/preflight.h"
 #include "scenarios/servers/prepared_server.h"
@@ -41,6 +42,7 @@ struct ServerArguments {
   std::string launch;
   std::string level;
   std::string file_system;
+  bool is_compose = false;  // `script` is such a file
   bool may_lose_writes = false;
   std::int64_t seconds = 20;
   ServerRun run;
@@ -52,7 +54,9 @@ scenarios::ProgramSpec server_program(const ServerArguments& given) {
       .command = {scenarios::relative_to_current_folder(given.script) + given.launch},
       .folder = std::filesystem::current_path(error)};
   if (!given.level.empty()) program.levels = {given.level};
-  program.server = {.is_launched = !given.launch.empty(), .may_lose_writes = given.may_lose_writes};
+  program.server = {.is_launched = !given.launch.empty(),
+                    .may_lose_writes = given.may_lose_writes,
+                    .is_compose = given.is_compose};
   return program;
 }
 
@@ -95,7 +99,8 @@ Status read_shared_options(const CLI::App& sim, ServerArguments& given) {
 Result<std::vector<Scenario>> suite_of_options(ServerArguments given) {
   Scenario bare{.system = servers::kScriptSystem, .program = server_program(given)};
   const Result<servers::PreparedServer> server = servers::read_server(bare);
-  if (!server) return Error{Errc::kInvalid, "--server " + server.error().detail};
+  if (!server)
+    return Error{Errc::kInvalid, (given.is_compose ? "" : "--server ") + server.error().detail};
   given.run.complete(server->file, 0);
   Result<ServerRun::Plan> plan = given.run.plan(server->file, given.seconds);
   if (!plan) return plan.error();
@@ -165,6 +170,11 @@ Result<Scenario> scenario_of_crash_points(const CLI::App& crash, ServerArguments
   if (const Status good = check_printable(given); !good) return good.error();
   crash.get_option("--file-system")->results(given.file_system);
   if (crash.count("--time") > 0) crash.get_option("--time")->results(given.seconds);
+  if (compose::is_compose_file(given.script))
+    return Error{
+        Errc::kInvalid,
+        "--server " + given.script +
+            ": crash takes no Compose file; use sim, whose seeds have the fault crash-at-call"};
   given.run.names_workload = crash.count("--workload") > 0;
   given.run.names_nodes = crash.count("--nodes") > 0;
   given.run.faults.clear();
@@ -184,16 +194,27 @@ Result<Scenario> scenario_of_crash_points(const CLI::App& crash, ServerArguments
 }
 
 Result<std::vector<Scenario>> suite_of(const CLI::App& sim, const Program& program,
-                                       ServerArguments given,
-                                       const std::vector<std::string>& paths) {
-  const bool has_options = sim.count("--server") > 0 && paths.empty();
+                                       ServerArguments given, std::vector<std::string> paths) {
+  if (sim.count("--server") + sim.count("--launch") == 0 &&
+      std::ranges::any_of(paths, compose::is_compose_file)) {
+    if (paths.size() > 1)
+      return Error{Errc::kInvalid,
+                   "name only one Compose file, and no scenario beside it; `docker compose config "
+                   "--format json` merges several"};
+    given.script = std::exchange(paths, {}).front();
+  }
+  given.is_compose = !given.script.empty() && compose::is_compose_file(given.script);
+  const bool has_options = (given.is_compose || sim.count("--server") > 0) && paths.empty();
   for (const std::string name : kSharedWithBin) {
     if (sim.count(name) > 0 && !has_options)
       return Error{Errc::kInvalid, name + " requires --bin, or --server without a SCENARIO"};
   }
+  if (sim.count("--fault-length") > 0 && !has_options)
+    return Error{Errc::kInvalid,
+                 "--fault-length requires a Compose file, or --server without a SCENARIO"};
   if (sim.count("--level") > 0 && sim.count("--server") == 0)
     return Error{Errc::kInvalid, "--level requires --bin or --server"};
-  if (sim.count("--server") + sim.count("--launch") == 0) {
+  if (sim.count("--server") + sim.count("--launch") == 0 && !given.is_compose) {
     if (given.file_system.empty()) return std::vector<Scenario>();
     return Error{Errc::kInvalid, "--file-system requires --server or --launch"};
   }
@@ -238,6 +259,10 @@ Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
       ->check(CLI::IsMember({"linux", "posix"}))
       ->default_str("linux");
   given->run.add_finer_options(sim);
+  // A Compose file stands where a scenario does.
+  sim.get_option("--fault-length")->remove_needs(sim.get_option("--server"));
+  sim.get_option("--fault-length")->remove_excludes(sim.get_option("SCENARIO"));
+  sim.get_option("SCENARIO")->remove_excludes(sim.get_option("--fault-length"));
   add_loss_option(sim, given->may_lose_writes);
   sim.option_defaults()->group(usual_group);
   return [&sim, &program, given](const std::vector<std::string>& paths) {

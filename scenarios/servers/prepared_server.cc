@@ -1,6 +1,7 @@
 #include "scenarios/servers/prepared_server.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -13,6 +14,8 @@
 #include "real/harness/server/script_observer.h"
 #include "real/harness/server/server_system.h"
 #include "real/inputs/variables.h"
+#include "scenarios/compose/config.h"
+#include "scenarios/compose/containers.h"
 #include "scenarios/programs/settle.h"
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/servers/host_commands.h"
@@ -22,6 +25,9 @@
 
 namespace plumbline::servers {
 namespace {
+
+// The declarations of a script that the environment can make for a Compose file.
+constexpr std::array kLimitsOfContainers = {"START_WITHIN", "RECOVER_WITHIN", "FAIL_ON_LOG"};
 
 // A short simulation, in which each host runs one command.
 class Errands {
@@ -106,6 +112,34 @@ Result<std::string> script_for_launch(std::string line,
   return script + "esac }";
 }
 
+Status read_compose_file(PreparedServer& server, const std::string& shown_path,
+                         const std::vector<std::string>& variables) {
+  const std::string path = server.hosts.view.real_path(shown_path);
+  const Result<std::string> config = compose::read_config(path, variables);
+  if (!config) return config.error();
+  Result<std::vector<compose::Entry>> entries = compose::parse_project(*config);
+  Status good = entries
+                    ? compose::complete_entries(*entries, std::filesystem::path(path).parent_path(),
+                                                server.hosts.view)
+                    : entries.error();
+  if (!good) return Error{Errc::kInvalid, path + ": " + good.error().detail};
+  harness::Declarations declared = compose::declarations_of(*entries);
+  for (const std::string& one : variables) {
+    const std::string name = real::name_of_variable(one);
+    if (std::ranges::count(kLimitsOfContainers, name) > 0)
+      good = declared.set(name, one.substr(name.size() + 1));
+    if (!good) return Error{Errc::kInvalid, "the environment " + good.error().detail};
+  }
+  std::vector<harness::Service> services;
+  for (compose::Entry& entry : *entries) {
+    services.push_back(std::move(entry.service));
+    server.hosts.layouts.push_back(std::move(entry.layout));
+  }
+  server.file =
+      harness::ServerFile::of_containers(shown_path, std::move(services), std::move(declared));
+  return {};
+}
+
 }  // namespace
 
 harness::ChildOptions PreparedServer::command(NodeId node, const std::string& commands,
@@ -145,9 +179,14 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
   }
   reading.shown_path = std::filesystem::path(server.hosts.folder) / name;
   const std::string path = server.hosts.view.real_path(reading.shown_path);
-  auto file = harness::ServerFile::read_with(path, reading);
-  if (!file) return file.error();
-  server.file = std::move(*file);
+  if (program.server->is_compose) {
+    if (const Status read = read_compose_file(server, reading.shown_path, reading.variables); !read)
+      return read.error();
+  } else {
+    auto file = harness::ServerFile::read_with(path, reading);
+    if (!file) return file.error();
+    server.file = std::move(*file);
+  }
   server.hosts.host_folders = server.file.declared().host_folders;
   if (!reading.text)
     server.inputs[std::filesystem::path(path).lexically_normal()] = real::hash_input(path);

@@ -6,11 +6,15 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "nodes/base/for_terminal.h"
+#include "nodes/base/hash.h"
+#include "real/images/image.h"
+#include "real/inputs/variables.h"
 #include "scenarios/run/sim_cluster.h"
 #include "sim/supervisor/socket_notes.h"
 
@@ -53,6 +57,40 @@ Status assign_addresses(const std::vector<Service>& services, std::vector<HostLa
   return {};
 }
 
+// What a container runs stands for the files that Compose has read. A hash of a secret would let a
+// reader of the run try passwords.
+std::uint64_t hash_of(const Service& service) {
+  std::uint64_t hash = 0;
+  for (const std::string& word : service.container->command) hash = hash_bytes(word, hash);
+  for (const std::string& one : service.environment) {
+    if (real::is_recordable(one)) hash = hash_bytes(one, hash);
+  }
+  return hash;
+}
+
+Status open_image_of(PreparedServer& server, NodeId node) {
+  const Service& service = server.file.services()[node.value - 1];
+  if (service.image.empty()) return {};
+  const std::string here =
+      std::filesystem::path(server.file.path()).parent_path().lexically_normal();
+  const real::FolderView& view = server.hosts.view;
+  const Result<images::Image> image =
+      images::open_image(view.with_real_paths(service.image), view.real_path(here));
+  if (!image)
+    return Error{Errc::kInvalid, "gives " + service.name +
+                                     " an image that cannot be used: " + image.error().detail};
+  HostLayout& layout = server.hosts.layouts[node.value - 1];
+  layout.image = image->folder;
+  server.inputs[real::kImageInput + service.name] = hash_bytes(image->digest);
+  if (service.container) {
+    server.inputs[real::kServiceInput + service.name] = hash_of(service);
+  } else {
+    layout.mounts.push_back({.source = here, .target = here, .is_read_only = true});
+    server.file.add_environment(node, image->environment);
+  }
+  return {};
+}
+
 }  // namespace
 
 Status place_services(PreparedServer& server) {
@@ -70,6 +108,7 @@ Status place_services(PreparedServer& server) {
   for (NodeId node(1); node.value <= services.size(); ++node.value) {
     server.addresses.push_back(
         {node, {dotted(layouts[node.value - 1].address), scenarios::SimCluster::kClientPort}});
+    if (Status opened = open_image_of(server, node); !opened) return opened;
   }
   return {};
 }

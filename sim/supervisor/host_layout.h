@@ -10,6 +10,7 @@ namespace plumbline::programs::supervisor {
 struct HostMount {
   enum class Kind {
     kOfMachine,  // a file or folder of the machine; the host's changes go to its own disk
+    kOwn,        // a volume of this host alone: a folder on its disk, also if the root lacks it
     kShared,     // a volume of several hosts, which is on no disk; `source` is its name
     kMemory,     // an empty folder that ends with the host's processes
   };

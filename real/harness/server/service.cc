@@ -11,14 +11,6 @@ namespace {
 constexpr std::size_t kServicesMax = 64;
 constexpr std::size_t kServiceNameBytesMax = 63;
 
-bool is_host_name(const std::string& name) {
-  const auto is_allowed = [](unsigned char c) {
-    return c < 0x80 && (std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.');
-  };
-  return !name.empty() && name.size() <= kServiceNameBytesMax && name.front() != '.' &&
-         name.front() != '-' && std::ranges::all_of(name, is_allowed);
-}
-
 bool is_name_of_plumbline(const std::string& name) {
   const bool is_of_client = name.size() > 1 && name.front() == 'c' &&
                             name.find_first_not_of("0123456789", 1) == std::string::npos;
@@ -26,6 +18,14 @@ bool is_name_of_plumbline(const std::string& name) {
 }
 
 }  // namespace
+
+bool is_host_name(const std::string& name) {
+  const auto is_allowed = [](unsigned char c) {
+    return c < 0x80 && (std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.');
+  };
+  return !name.empty() && name.size() <= kServiceNameBytesMax && name.front() != '.' &&
+         name.front() != '-' && std::ranges::all_of(name, is_allowed);
+}
 
 std::string misfit_of_service_names(const std::vector<std::string>& names) {
   if (names.size() > kServicesMax) return "use at most 64 names";

@@ -46,6 +46,7 @@ struct Service {
   std::optional<Container> container = {};
 };
 
+bool is_host_name(const std::string& name);
 // Empty if reports and programs can tell these names from each other, and from Plumbline's own.
 std::string misfit_of_service_names(const std::vector<std::string>& names);
 

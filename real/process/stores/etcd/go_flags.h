@@ -1,19 +1,15 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
-#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include "nodes/base/time.h"
+#include "nodes/base/go_duration.h"
 
 // The conventions of Go, in which scripts write the flags of etcd.
 namespace plumbline::process {
 
-// "0", or numbers with the units ns, us, ms, s, m and h: "1h30m", "1.5s". Nothing for other text,
-// and for more than 100 years.
-std::optional<Duration> parse_go_duration(std::string_view text);
+using plumbline::parse_go_duration;
 
 // A command line in the form that CLI11 reads. An option of etcd may be written with one dash, with
 // an empty value after "=", and several times, of which the last one counts.

@@ -1,0 +1,1 @@
+plumbline_room(scenarios_compose DEPS real_harness real_images real_inputs nodes_json)

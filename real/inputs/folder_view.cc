@@ -52,23 +52,6 @@ void mount_entries(const fs::path& from, const fs::path& to) {
   }
 }
 
-// Replaces the nearest existing folder above `path` by one in memory that has the same entries, and
-// `path` too. The replacement is put together on top of `workplace`.
-bool add_folder_in_memory(const fs::path& path, const fs::path& workplace) {
-  std::error_code error;
-  fs::path above = path;
-  while (!fs::is_directory(above, error)) above = above.parent_path();
-  const HeldFolder original(above);
-  // While it is unbindable, it does not appear within its own entries.
-  if (::mount("tmpfs", workplace.c_str(), "tmpfs", 0, "mode=755") != 0 ||
-      !mount_at("", workplace, MS_UNBINDABLE) || ::chdir(workplace.c_str()) != 0)
-    return false;
-  mount_entries(original.path(), ".");
-  fs::create_directories(path.lexically_relative(above), error);
-  return !error && mount_at("", ".", MS_PRIVATE) && mount_at(".", above, MS_MOVE) &&
-         (above != "/" || ::chroot(".") == 0);
-}
-
 bool write_setting(const char* path, const std::string& text) {
   return (std::ofstream(path) << text << std::flush).good();
 }
@@ -131,6 +114,21 @@ FolderView view_of(const std::string& folder, const std::string& shown_as) {
     shown = shown.parent_path();
   }
   return {real, shown};
+}
+
+bool add_folder_in_memory(const fs::path& path, const fs::path& workplace) {
+  std::error_code error;
+  fs::path above = path;
+  while (!fs::is_directory(above, error)) above = above.parent_path();
+  const HeldFolder original(above);
+  // While it is unbindable, it does not appear within its own entries.
+  if (::mount("tmpfs", workplace.c_str(), "tmpfs", 0, "mode=755") != 0 ||
+      !mount_at("", workplace, MS_UNBINDABLE) || ::chdir(workplace.c_str()) != 0)
+    return false;
+  mount_entries(original.path(), ".");
+  fs::create_directories(path.lexically_relative(above), error);
+  return !error && mount_at("", ".", MS_PRIVATE) && mount_at(".", above, MS_MOVE) &&
+         (above != "/" || ::chroot(".") == 0);
 }
 
 bool mount_view(const FolderView& view) {

@@ -26,6 +26,10 @@ std::filesystem::path top_of_checkout(const std::filesystem::path& folder);
 // folders above, as far as they belong to the checkout and have the same names in both paths.
 FolderView view_of(const std::string& folder, const std::string& shown_as);
 
+// Replaces the nearest existing folder above `path` by one in memory that has the same entries, and
+// `path` too. The replacement is put together on top of `workplace`. Otherwise as mount_view().
+bool add_folder_in_memory(const std::filesystem::path& path,
+                          const std::filesystem::path& workplace);
 // Mounts the view. No file of the machine changes. Returns false, with errno, if that is forbidden.
 // REQUIRES: the process may mount, and shares its mounts with no process outside the run.
 bool mount_view(const FolderView& view);

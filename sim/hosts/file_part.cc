@@ -12,6 +12,7 @@
 
 #include "nodes/base/hash.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/percent.h"
 #include "nodes/fiber/fiber.h"
 #include "sim/disk_records.h"
 #include "sim/file_system.h"
@@ -26,6 +27,9 @@ using Failure = sim::FileSystem::Failure;
 
 // A disk without a limit shows this size.
 constexpr std::uint64_t kCapacityMax = std::uint64_t{64} << 30;
+
+// This folder of the disk has an empty folder for each whiteout, which is named by its path.
+constexpr std::string_view kWhiteouts = "whiteouts";
 
 // A fault with a trigger may strike here.
 void mark_moment(std::string_view name) { marks::may_stall(Yield::never(), name); }
@@ -49,8 +53,11 @@ class FilePart final : public Part {
     }
     send(mount);
     for (const char* folder : {"data", "tmp"}) adopt_directories(folder);
+    for (const std::string& name : sim::names_in(disk_.state().names(), kWhiteouts))
+      send(file_note::Whiteout{decode_percent_leniently(name)});
     std::map<std::uint64_t, std::uint64_t> ids;  // by Inode::id()
     for (const auto& [path, name] : disk_.state().names()) {
+      if (path.substr(0, path.find('/')) == kWhiteouts) continue;
       const std::uint64_t id =
           name.file ? ids.emplace(name.file->id(), ids.size() + 1).first->second : 0;
       if (id == 0 || files_.try_emplace(id, File{name, path}).second) {
@@ -97,7 +104,7 @@ class FilePart final : public Part {
     link_.send(file_note::ToSupervisor::encode(note));
   }
 
-  // The machine's directories in HOST_FOLDERS come to the disk when a change needs them.
+  // The directories of the machine or of an image come to the disk when a change needs them.
   void adopt_directories(std::string_view path) {
     if (disk_.state().is_directory(path)) return;
     adopt_directories(sim::DiskState::parent_of(path));
@@ -187,6 +194,10 @@ class FilePart final : public Part {
     if (!disk_.state().names().contains(note.path)) return;
     disk_.remove(note.path);
     note_name();
+  }
+
+  void on(const file_note::Whiteout& note) {
+    adopt_directories(std::string(kWhiteouts) + "/" + encode_percent(note.path));
   }
 
   void on(const file_note::Rename& note) {

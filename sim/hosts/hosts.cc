@@ -219,6 +219,12 @@ Result<std::shared_ptr<Hosts>> Hosts::open(sim::Simulation& simulation, Options 
         {.names = {"n" + std::to_string(node)},
          .address = programs::supervisor::kSubnet + static_cast<std::uint32_t>(node)});
   }
+  for (programs::supervisor::HostLayout& layout : options.layouts) {
+    for (programs::supervisor::HostMount& mount : layout.mounts) {
+      mount.source = options.view.real_path(mount.source);
+      while (mount.target.size() > 1 && mount.target.ends_with('/')) mount.target.pop_back();
+    }
+  }
   const Note request = ToSupervisor::encode(process_note::Open{
       options.servers, options.view, options.host_folders, options.cores, options.layouts});
   const auto run = std::make_shared<Run>(simulation, std::move(options));

@@ -59,6 +59,11 @@ struct Link {
 struct Remove {
   std::string path;
 };
+// The image or the machine has a file at this path, and the disk has an equal one. From now on,
+// only the disk decides what is there, so that a removal lasts.
+struct Whiteout {
+  std::string path;
+};
 struct Rename {
   std::string from;
   std::string to;
@@ -165,7 +170,7 @@ struct Evict {
 using ToSimulator = Vocabulary<Note::Topic::kFiles, Create, Link, Remove, Rename, Forget, Write,
                                MappedPage, Resize, Allocate, Punch, ReplaceEnd, SetAttributes,
                                Touch, SpaceUsed, NoSpace, Read, ReadFailed, WriteFailed, Caller,
-                               StrayWrite, Sync, SyncAll, SyncServers, Wait, Evict>;
+                               StrayWrite, Sync, SyncAll, SyncServers, Wait, Evict, Whiteout>;
 
 template <class FileNote, class... Kinds>
 inline constexpr bool kIsAnyOf = (std::is_same_v<FileNote, Kinds> || ...);
@@ -176,7 +181,8 @@ inline constexpr bool kHasCaller =
 
 // ---- To the supervisor
 
-// The first note of a server. Its Restore and Link notes follow, parents first.
+// The first note of a server. Its Whiteout notes follow, and then those of Restore and Link,
+// parents first.
 struct Mount {
   std::uint64_t order_of_names;  // a seed that is the same for each start
   bool reports_reads;
@@ -208,6 +214,7 @@ struct Done {
   std::vector<Piece> evicted;  // what the disk has in place of these pages
 };
 
-using ToSupervisor = Vocabulary<Note::Topic::kFiles, Mount, Restore, Link, Condition, Done>;
+using ToSupervisor =
+    Vocabulary<Note::Topic::kFiles, Mount, Restore, Link, Condition, Done, Whiteout>;
 
 }  // namespace plumbline::programs::supervisor::file_note

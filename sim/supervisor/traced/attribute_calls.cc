@@ -21,6 +21,8 @@ namespace {
 // Lets the kernel make the call. If it succeeds, returns the file with a record.
 std::optional<RealFile> attempt_change(Mirror& mirror, Thread& thread, const Call& call,
                                        const PathArgument& where) {
+  RealFile before = find_file(mirror.program, thread, call, where);
+  mirror.copy_up(before);
   if (thread.complete(call) != 0) return std::nullopt;
   RealFile file = find_file(mirror.program, thread, call, where);
   mirror.track(file);

@@ -9,9 +9,12 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <map>
 #include <set>
+#include <utility>
 
 #include "sim/supervisor/traced/descriptor.h"
+#include "sim/supervisor/traced/layout_mounts.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -37,13 +40,14 @@ bool uncover_temporary(const char* folder) {
          facts.f_type == OVERLAYFS_SUPER_MAGIC && ::umount2(folder, MNT_DETACH) == 0;
 }
 
-// The folders are opened first, because the mount of one may hide another.
+// The folders are opened first, because the mount of one may hide another. An image has its own.
 std::map<std::string, Descriptor> open_own_folders(const Host& host) {
   const std::set<std::string> needed = {"/", "/dev", "/etc", "/proc", "/run", "/sys", "/usr"};
   std::map<std::string, Descriptor> folders;
   for (const char* folder : {"/tmp", "/var/tmp"}) {
     if (uncover_temporary(folder)) folders.emplace(folder, ::open(folder, O_RDONLY | O_CLOEXEC));
   }
+  if (host.has_image()) return {};
   for (const std::string& folder : host.host_folders) {
     std::error_code missing;
     const std::string whole = fs::canonical(folder, missing);
@@ -60,18 +64,6 @@ std::map<std::string, Descriptor> open_own_folders(const Host& host) {
   return folders;
 }
 
-// A folder that the user cannot read appears empty.
-void mount_own_view(const std::string& folder, const Descriptor& real, const std::string& layers) {
-  for (const char* layer : {"/upper", "/work", "/empty"}) fs::create_directories(layers + layer);
-  fs::permissions(layers + "/upper", fs::status(folder).permissions());
-  const std::string options =
-      fmt::format("lowerdir={0},upperdir={1}/upper,workdir={1}/work,userxattr",
-                  real.get() >= 0 ? real.path() : layers + "/empty", layers);
-  require_of_machine(
-      ::mount("own", folder.c_str(), "overlay", 0, options.c_str()) == 0,
-      "mount " + folder + " of HOST_FOLDERS, which needs a folder without mounts in it");
-}
-
 }  // namespace
 
 void require_of_machine(bool is_done, const std::string& action) {
@@ -85,32 +77,30 @@ DiskRoots mount_disk(const Host& host) {
   const std::string disk = folder_of_host(host.node) + "/";
   for (const fs::path& old : std::set<fs::path>(fs::directory_iterator(disk), {}))
     fs::remove_all(old);
-  DiskRoots roots = {{disk, ""}};
-  for (const auto& [folder, real] : open_own_folders(host)) {
-    mount_own_view(folder, real, fmt::format("{}layers/{}", disk, roots.size()));
-    roots[folder + "/"] = "changes" + folder + "/";
+  DiskRoots roots;
+  roots.all[disk].kind = DiskRoot::Kind::kOwn;
+  std::map<std::string, Descriptor> own_folders = open_own_folders(host);
+  LayoutMounts layout(host);
+  for (auto& [folder, real] : own_folders) {
+    const std::string layers = fmt::format("{}layers/{}", disk, roots.all.size());
+    const DiskRoot& root = roots.all[folder + "/"] = {DiskRoot::Kind::kOverlay, std::move(real)};
+    require_of_machine(
+        mount_overlay(folder, root, layers),
+        "mount " + folder + " of HOST_FOLDERS, which needs a folder without mounts in it");
   }
+  layout.mount_all(roots);
   return roots;
 }
 
-std::optional<std::string> disk_path_of(const DiskRoots& roots, const std::string& real_path) {
-  std::string path = real_path + "/";
-  for (const auto& [real, on_disk] : roots) {
-    if (!path.starts_with(real)) continue;
-    path.replace(0, real.size(), on_disk);
-    return path.substr(0, path.rfind('/'));
-  }
-  return std::nullopt;
-}
-
-std::string real_path_of(const DiskRoots& roots, const std::string& disk_path) {
-  std::string found;
-  for (const auto& [real, on_disk] : roots) {
-    std::string path = disk_path + "/";
-    if (path.starts_with(on_disk) && (found.empty() || !on_disk.empty()))
-      found = path.replace(0, on_disk.size(), real);
-  }
-  return found.substr(0, found.rfind('/'));
+// With `xino`, a folder keeps its real inode number after it has left the kernel's cache.
+bool mount_overlay(const std::string& folder, const DiskRoot& root, const std::string& layers) {
+  for (const char* layer : {"/upper", "/work", "/empty"}) fs::create_directories(layers + layer);
+  if (!root.is_of_layout) fs::permissions(layers + "/upper", fs::status(folder).permissions());
+  const std::string options =
+      fmt::format("lowerdir={0},upperdir={1}/upper,workdir={1}/work,userxattr{2}",
+                  root.lower.get() >= 0 ? root.lower.path() : layers + "/empty", layers,
+                  root.is_of_layout ? ",xino=on" : "");
+  return ::mount("own", folder.c_str(), "overlay", 0, options.c_str()) == 0;
 }
 
 }  // namespace plumbline::programs::supervisor

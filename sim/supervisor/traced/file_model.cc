@@ -66,7 +66,8 @@ class FileModel final : public Model {
   // Nothing outside the run changes such a file, so the kernel's events repeat.
   bool add_watch(const Thread& thread, const Call& call) {
     const RealFile file = find_file(program_, thread, call, {.path = 1});
-    if (file.exists() && file.record == nullptr && !file.path().starts_with(kHostsFolder))
+    if (file.exists() && file.record == nullptr && !file.path().starts_with(kHostsFolder) &&
+        !mirror_.roots().is_of_layout(file.path()))
       return false;
     return mirror_.has_inotify = true;
   }

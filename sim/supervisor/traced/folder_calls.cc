@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstddef>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <string>
@@ -48,11 +49,21 @@ Listing list_from(const Mirror& mirror, const RealFile& folder, off_t position) 
   return entries;
 }
 
-ino_t shown_inode(const RealFile& folder, const std::string& name, ino_t real) {
+// Some file systems list no types.
+FolderEntry show_entry(const Mirror& mirror, const RealFile& folder, const std::string& name,
+                       FolderEntry real) {
   struct stat file {};
-  ::fstatat(folder.handle.get(), name.c_str(), &file, AT_SYMLINK_NOFOLLOW);
-  const FileRecord* const record = find_record(file);
-  return record != nullptr && record->number != 0 ? record->number : real;
+  if (::fstatat(folder.handle.get(), name.c_str(), &file, AT_SYMLINK_NOFOLLOW) != 0) return real;
+  const auto type = static_cast<unsigned char>(IFTODT(file.st_mode));
+  if (const FileRecord* const record = find_record(file); record != nullptr && record->number != 0)
+    return {record->number, type};
+  if (!mirror.has_layout()) return real;
+  const std::filesystem::path above = folder.path();
+  const auto lower = mirror.roots().lower_file(name == "."    ? above
+                                               : name == ".." ? above.parent_path()
+                                                              : above / name,
+                                               file);
+  return {lower ? lower->number : real.inode, type};
 }
 
 }  // namespace
@@ -60,19 +71,22 @@ ino_t shown_inode(const RealFile& folder, const std::string& name, ino_t real) {
 void list_folder(Mirror& mirror, Thread& thread, const Call& call) {
   mirror.program.scheduler.make_call_instant();
   const RealFile folder(borrow_descriptor(mirror.program, thread, call.int_arg(0)));
-  if (!S_ISDIR(folder.status.st_mode) || !mirror.is_on_disk(folder)) return;
+  if (!S_ISDIR(folder.status.st_mode) ||
+      (!mirror.is_on_disk(folder) && !mirror.roots().is_of_layout(folder.path())))
+    return;
   off_t position = ::lseek(folder.handle.get(), 0, SEEK_CUR);
   fail_unless(position >= 0, EBADF);
   const Listing entries = list_from(mirror, folder, position);
   std::string bytes;
   for (auto next = entries.begin(); next != entries.end();) {
-    const auto& [key, entry] = *next++;
+    const auto& [key, real] = *next++;
     const std::string& name = key.second;
     const std::size_t size = (offsetof(dirent64, d_name) + name.size() + 8) / 8 * 8;
     const std::size_t end = bytes.size() + size;
     if (end > static_cast<unsigned>(call.int_arg(2))) break;
     position = next == entries.end() ? kEndOfFolder : next->first.first;
-    append_number(bytes, shown_inode(folder, name, entry.inode));
+    const FolderEntry entry = show_entry(mirror, folder, name, real);
+    append_number(bytes, entry.inode);
     append_number(bytes, position);
     append_number(bytes, static_cast<unsigned short>(size));
     append_number(bytes, entry.type);

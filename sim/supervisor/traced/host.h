@@ -33,6 +33,9 @@ class Model {
   virtual void after_kill() {}
 };
 
+// The kernel lists its own ids in /proc, so a program gets a folder of links below this one.
+inline constexpr const char* kProcLists = "/run/.lists/";
+
 // The local address of a TCP connection that this host has closed first.
 struct TimeWait {
   Endpoint local;
@@ -52,6 +55,7 @@ struct Host {
   bool is_server() const { return node >= 1 && node <= servers; }
   // REQUIRES: is_server().
   const HostLayout& layout() const { return layouts.at(static_cast<std::size_t>(node - 1)); }
+  bool has_image() const { return is_server() && !layout().image.empty(); }
   std::string name() const { return is_server() ? layout().names.front() : "clients"; }
   template <class ProcessNote>
   void send(const ProcessNote& note) {

@@ -62,7 +62,7 @@ struct Incarnation {
     host.models.push_back(make_process_model(host));
     host.models.push_back(make_socket_model(host));
     host.models.push_back(make_file_model(host));
-    show_checkout(open.view);  // the host's own /tmp may have hidden it
+    if (!host.has_image()) show_checkout(open.view);  // the host's own /tmp may have hidden it
   }
 
   Program program;
@@ -143,9 +143,9 @@ class AllHosts {
     }
     Kernel& kernel = kernels_.at(step.node);
     kernel.namespaces.enter_with_own_mounts();
-    const std::string root = namespaces_[entered_ = step.node].root();
     running_.try_emplace(step.node, open_, step, start.seed, kernel, children_);
-    running_.at(step.node).host.send(process_note::Root{root});
+    // Only now, because the host may have another root.
+    running_.at(step.node).host.send(process_note::Root{namespaces_[entered_ = step.node].root()});
     running_.at(step.node).program.cores = &cores_;
   }
 

@@ -27,6 +27,27 @@ bool is_of_machine(const Program& program, const std::string& path) {
                                      std::ranges::count(kNameFiles, path) == 0);
 }
 
+// The innermost mount of the host's layout that has the path, or null.
+const HostMount* mount_with(const Program& program, const std::string& path) {
+  if (program.host == nullptr || !program.host->is_server()) return nullptr;
+  const HostMount* found = nullptr;
+  for (const HostMount& mount : program.host->layout().mounts) {
+    if (is_below(path, mount.target) && (!found || found->target.size() <= mount.target.size()))
+      found = &mount;
+  }
+  return found;
+}
+
+// Empty unless the machine has what is there. The digest of an image stands for all its files.
+std::string path_on_machine(const Program& program, const std::string& path) {
+  if (const HostMount* const mount = mount_with(program, path)) {
+    const bool has_source = mount->kind == HostMount::Kind::kOfMachine && !mount->source.empty();
+    return has_source ? mount->source + path.substr(mount->target.size()) : "";
+  }
+  const bool has_image = program.host != nullptr && program.host->has_image();
+  return !has_image && is_of_machine(program, path) ? path : "";
+}
+
 void add_input(Program& program, const std::string& path) {
   PLUMB_ASSERT(path.starts_with('/'), path);
   if (program.known_inputs.insert(path).second) program.new_inputs.push_back(path);
@@ -56,14 +77,16 @@ bool note_path_of_call(Program& program, const Thread& thread, const Call& call)
   if (given.empty()) return false;
   const std::string path =
       without_idle_parts(absolute_path(thread, index == 0 ? AT_FDCWD : call.int_arg(0), given));
-  if (!path.starts_with('/') || !is_of_machine(program, path)) return false;
+  const std::string input = path_on_machine(program, path);
+  if (!input.starts_with('/')) return false;
   struct stat file {};
   const bool is_used = use != Argument::kAsked && ::stat(path.c_str(), &file) == 0;
   const bool may_list = is_used && S_ISDIR(file.st_mode) && (flags & O_PATH) == 0;
-  add_input(program, may_list && path != "/" ? path + "/" : path);
+  add_input(program, may_list && input != "/" ? input + "/" : input);
   const auto has_path = [&](const std::string& folder) { return is_below(path, folder); };
   const bool is_on_disk =
-      program.host != nullptr && std::ranges::any_of(program.host->host_folders, has_path);
+      mount_with(program, path) != nullptr ||
+      (program.host != nullptr && std::ranges::any_of(program.host->host_folders, has_path));
   return !is_used && !is_on_disk && (flags & O_CREAT) == 0;
 }
 
@@ -71,7 +94,8 @@ void note_executable(Program& program, const Thread& thread) {
   std::error_code error;
   const std::string path =
       std::filesystem::read_symlink(fmt::format("/proc/{}/exe", thread.tid()), error);
-  if (!error && is_of_machine(program, path)) add_input(program, path);
+  const std::string input = path_on_machine(program, path);
+  if (input.starts_with('/')) add_input(program, input);
 }
 
 }  // namespace plumbline::programs::supervisor

@@ -13,6 +13,7 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
+#include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/file_io.h"
 #include "sim/supervisor/traced/stacks.h"
 
@@ -34,13 +35,23 @@ bool is_open_elsewhere(const Descriptor& file) {
   return ::fcntl(file.get(), F_SETLEASE, F_WRLCK) != 0 && errno == EAGAIN;
 }
 
+// Any change of attributes lets an overlay copy a file, which may then have another inode. A folder
+// needs no copy. Returns false if the host cannot change the file.
+bool raise_to_upper(RealFile& file, mode_t mode) {
+  if (S_ISDIR(mode) && mode == file.status.st_mode) return true;
+  const int result = S_ISLNK(mode) ? ::fchownat(file.handle.get(), "", 0, 0, AT_EMPTY_PATH)
+                                   : ::chmod(file.handle.path().c_str(), mode & ALLPERMS);
+  return result == 0 && ::fstat(file.handle.get(), &file.status) == 0;
+}
+
 }  // namespace
 
 Mirror::Mirror(Host& host)
     : host(host),
       program(host.program),
+      shared_memory_(find_file("/dev/shm").status.st_dev),
       roots_(mount_disk(host)),
-      shared_memory_(find_file("/dev/shm").status.st_dev) {
+      has_layout_(host.has_image() || (host.is_server() && !host.layout().mounts.empty())) {
   if (host.kernel.starts == 1) remove_records_of(host.node);
 }
 
@@ -79,7 +90,7 @@ void Mirror::report_space() {
 }
 
 std::optional<std::string> Mirror::name_on_disk(const RealFile& file) const {
-  return disk_path_of(roots_, file.path());
+  return roots_.disk_path_of(file.path());
 }
 
 std::uint64_t Mirror::id_of(const RealFile& file) const {
@@ -97,16 +108,17 @@ file_note::Target Mirror::target_of(const RealFile& file) const {
 
 bool Mirror::is_stray(const RealFile& file) const {
   return host.is_server() && S_ISREG(file.status.st_mode) && file.status.st_nlink > 0 &&
-         file.status.st_dev != shared_memory_ && id_of(file) == 0 && !name_on_disk(file);
+         file.status.st_dev != shared_memory_ && id_of(file) == 0 && !name_on_disk(file) &&
+         !roots_.is_in(DiskRoot::Kind::kMemory, file.path());
 }
 
 void Mirror::enter(RealFile& file, const std::string& name, const RealFile& folder,
-                   bool is_of_machine) {
+                   bool is_of_machine, std::uint64_t wanted_number) {
   FileRecord& record = *file.record;
   PLUMB_ASSERT(record.id == 0 && record.number == 0, name);
   forget_closed_files();
   record.node = host.node;
-  record.number = space.take_number();
+  record.number = space.take_number(wanted_number);
   record.device = folder.status.st_dev;
   if (!S_ISDIR(file.status.st_mode)) record.id = ++last_id_;
   std::string bytes;
@@ -127,15 +139,42 @@ void Mirror::report_new(RealFile& file, const RealFile& folder) {
   nameless_.insert(id_of(file));
 }
 
-void Mirror::track(RealFile& file) {
-  FileRecord& record = add_record(file);
-  if (record.number != 0) return;
-  if (file.status.st_dev == shared_memory_) record.node = host.node;
-  const std::optional<std::string> name = name_on_disk(file);
-  if (!name || name->empty()) return;
+void Mirror::adopt(RealFile& file, const std::string& name, std::uint64_t wanted_number) {
   const RealFile folder =
       S_ISDIR(file.status.st_mode) ? find_file(file.path()) : find_parent(file.path());
-  enter(file, *name, folder, /*is_of_machine=*/true);
+  enter(file, name, folder, /*is_of_machine=*/true, wanted_number);
+}
+
+void Mirror::copy_up(RealFile& file) {
+  constexpr std::size_t kHeldMax = 1000;
+  if (!file.exists() || file.record != nullptr) return;
+  const std::string path = file.path();
+  if (!roots_.is_in(DiskRoot::Kind::kOverlay, path)) return;
+  const std::optional<LowerFile> lower = roots_.lower_file(path, file.status);
+  const bool has_other_names = !S_ISDIR(file.status.st_mode) && file.status.st_nlink > 1;
+  if (!raise_to_upper(file, lower ? lower->mode : file.status.st_mode)) return;
+  FileRecord& record = add_record(file);
+  if (lower) record = {.user = lower->user, .group = lower->group, .modified = lower->modified_ns};
+  adopt(file, *roots_.disk_path_of(path), lower && !has_other_names ? lower->number : 0);
+  if (record.id != 0 && copied_up_.size() < kHeldMax)
+    copied_up_.emplace(record.id, ::fcntl(file.handle.get(), F_DUPFD_CLOEXEC, 0));
+}
+
+void Mirror::hide_lower(const RealFile& file, const std::string& path) {
+  if (!file.exists() || !roots_.has_lower(path)) return;
+  if (file.record != nullptr) return send(file_note::Whiteout{*roots_.disk_path_of(path)});
+  warn_once(program, path + " belongs to another user, and returns when the host starts again");
+}
+
+void Mirror::track(RealFile& file) {
+  if (has_layout_) copy_up(file);
+  FileRecord& record = add_record(file);
+  if (record.number != 0) return;
+  const std::string path = file.path();
+  if (file.status.st_dev == shared_memory_ || roots_.is_in(DiskRoot::Kind::kMemory, path))
+    record.node = host.node;
+  const std::optional<std::string> name = roots_.disk_path_of(path);
+  if (name && !name->empty()) adopt(file, *name);
 }
 
 void Mirror::report_attributes(const RealFile& file) {
@@ -196,6 +235,7 @@ RealFile Mirror::find_held(ino_t inode) const {
 void Mirror::release(const RealFile& file) {
   if (file.record == nullptr || file.record->node != host.node || file.record->number == 0) return;
   if (!S_ISDIR(file.status.st_mode) && file.status.st_nlink > 1) return;
+  copied_up_.erase(file.record->id);
   if (S_ISREG(file.status.st_mode)) {
     hold_open(file);
     nameless_.insert(id_of(file));

@@ -45,17 +45,23 @@ class Mirror {
 
   std::optional<std::string> name_on_disk(const RealFile& file) const;
   bool is_below_disk(const std::string& path) const {
-    return disk_path_of(roots_, path).has_value();
+    return roots_.disk_path_of(path).has_value();
   }
   bool is_on_disk(const RealFile& file) const;
   std::uint64_t id_of(const RealFile& file) const;
   // REQUIRES: is_on_disk(file).
   file_note::Target target_of(const RealFile& file) const;
   const DiskRoots& roots() const { return roots_; }
+  bool has_layout() const { return has_layout_; }
   std::uint64_t order_of_names() const { return order_of_names_; }
 
   // For a file that the program has just made in `folder`, with its record.
   void report_new(RealFile& file, const RealFile& folder);
+  // Before a call may change a file of the image or of the machine: the disk gets it as it is, and
+  // no loss of power takes that copy. Does nothing for any other file.
+  void copy_up(RealFile& file);
+  // Before the disk learns that `file`, which was at `path`, has been removed, moved or replaced.
+  void hide_lower(const RealFile& file, const std::string& path);
   // Gives the file a record. If the disk should have the file but does not, it gets all its bytes.
   void track(RealFile& file);
   void report_attributes(const RealFile& file);
@@ -129,21 +135,27 @@ class Mirror {
   };
 
   void on(const file_note::Mount& mount);
+  void on(const file_note::Whiteout& whiteout);
   void on(const file_note::Restore& restore);
   void on(const file_note::Link& link);
   void on(const file_note::Condition& condition);
   void on(const file_note::Done& done);
 
-  void enter(RealFile& file, const std::string& name, const RealFile& folder, bool is_of_machine);
+  void enter(RealFile& file, const std::string& name, const RealFile& folder, bool is_of_machine,
+             std::uint64_t wanted_number = 0);
+  void adopt(RealFile& file, const std::string& name, std::uint64_t wanted_number = 0);
   Held& hold_open(const RealFile& file);
   void report_caller();
   void forget_closed_files();
-  // Whether a server's file is neither on its disk nor in its shared memory.
+  // Whether a server's file is neither on its disk nor in its own memory.
   bool is_stray(const RealFile& file) const;
   void report_changes(std::uint64_t id, std::int64_t from, std::int64_t to);
 
-  DiskRoots roots_;
   dev_t shared_memory_;
+  DiskRoots roots_;
+  bool has_layout_;
+  // By id. An overlay gives a copied file another inode number once nothing refers to it.
+  std::map<std::uint64_t, Descriptor> copied_up_;
   std::uint64_t order_of_names_ = 0;
   std::map<std::uint64_t, std::string> restored_;  // paths by id
   std::uint64_t last_id_ = 0;

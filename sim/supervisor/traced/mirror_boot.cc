@@ -14,7 +14,7 @@
 namespace plumbline::programs::supervisor {
 namespace {
 
-// In HOST_FOLDERS, the machine may have something under this name.
+// The image or the machine may have something under this name.
 void clear_name(const std::string& path) {
   std::error_code missing;
   std::filesystem::remove_all(path, missing);
@@ -27,20 +27,29 @@ bool create_real(const std::string& path, const file_note::Restore& note) {
   const mode_t type = note.attributes.mode & S_IFMT;
   if (note.id == 0) return ::mkdir(path.c_str(), 0755) == 0;
   if (type == S_IFLNK) return ::symlink(note.pieces.at(0).bytes.c_str(), path.c_str()) == 0;
-  return ::mknod(path.c_str(), type | 0644, 0) == 0;
+  // A file that is a mount of its own cannot be removed.
+  return ::mknod(path.c_str(), type | 0644, 0) == 0 || ::truncate(path.c_str(), 0) == 0;
 }
 
 }  // namespace
 
+void Mirror::on(const file_note::Whiteout& whiteout) {
+  PLUMB_ASSERT(program.threads.empty());
+  if (const auto path = roots_.real_path_of(whiteout.path)) clear_name(*path);
+}
+
 void Mirror::on(const file_note::Restore& restore) {
   PLUMB_ASSERT(program.threads.empty());
-  const std::string path = real_path_of(roots_, restore.path);
+  last_id_ = std::max(last_id_, restore.id);
+  const std::string path = roots_.real_path_of(restore.path).value_or("");
+  if (path.empty()) return;
   const file_note::Attributes& attributes = restore.attributes;
   const auto check = [&](bool is_done) { require_of_machine(is_done, "restore " + path); };
   check(create_real(path, restore));
-  if (attributes.mode != 0 && !S_ISLNK(attributes.mode))
-    check(::chmod(path.c_str(), attributes.mode & ALLPERMS) == 0);
+  if (attributes.mode == 0 && restore.id == 0 && roots_.is_of_layout(path)) return;  // unchanged
   RealFile file = find_file(path, /*follows_link=*/false);
+  if (attributes.mode != 0 && attributes.mode != file.status.st_mode && !S_ISLNK(attributes.mode))
+    check(::chmod(path.c_str(), attributes.mode & ALLPERMS) == 0);
   FileRecord& record = add_record(file) = {
       .user = attributes.user,
       .group = attributes.group,
@@ -50,13 +59,16 @@ void Mirror::on(const file_note::Restore& restore) {
       .number = space.take_number(attributes.number),
       .device = (restore.id == 0 ? file.status : find_parent(path).status).st_dev,
       .has_lost_pages = restore.has_lost_pages};
-  if (attributes.modified_ns != 0) record.modified = attributes.modified_ns;
+  if (attributes.modified_ns != 0 || roots_.is_of_layout(path))
+    record.modified = attributes.modified_ns;
   if (restore.id != 0) restored_[restore.id] = path;
-  last_id_ = std::max(last_id_, restore.id);
   if (!S_ISREG(file.status.st_mode)) return;
   const Descriptor writable = file.reopen(O_WRONLY);
   write_pieces(writable, restore.pieces);
   check(::ftruncate(writable.get(), restore.size) == 0);
+  // A write clears these bits.
+  if (attributes.mode & (S_ISUID | S_ISGID))
+    check(::fchmod(writable.get(), attributes.mode & ALLPERMS) == 0);
   for (const auto [from, to] : restore.written) space.take(record, from, to);
   for (const auto [from, to] : attributes.preallocated)
     space.take(record, from, to, /*is_preallocated=*/true);
@@ -64,7 +76,8 @@ void Mirror::on(const file_note::Restore& restore) {
 
 void Mirror::on(const file_note::Link& link) {
   PLUMB_ASSERT(program.threads.empty());
-  const std::string path = real_path_of(roots_, link.path);
+  const std::string path = roots_.real_path_of(link.path).value_or("");
+  if (path.empty() || !restored_.contains(link.id)) return;  // it is the disk of another layout
   clear_name(path);
   require_of_machine(::link(restored_.at(link.id).c_str(), path.c_str()) == 0, "restore " + path);
 }

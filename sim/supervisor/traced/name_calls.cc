@@ -26,10 +26,17 @@ void log_read_only(Program& program, const std::string& path) {
                 ", which is read-only; use $DATA or $TMPDIR, or name its folder in HOST_FOLDERS");
 }
 
-// In HOST_FOLDERS, the disk has only what the host has added or changed.
-void log_if_of_machine(Program& program, const RealFile& file, const std::string& path) {
-  if (file.record == nullptr && S_ISREG(file.status.st_mode))
-    warn_once(program, path + " belongs to the machine, and returns when the host starts again");
+// A new file takes its group from a folder with the setgid bit, which the cache of images lacks.
+void copy_up_parent(Mirror& mirror, const std::string& path) {
+  if (!mirror.has_layout()) return;
+  RealFile folder = find_parent(path);
+  mirror.copy_up(folder);
+}
+
+RealFile find_for_change(Mirror& mirror, const std::string& path, bool follows_link = false) {
+  RealFile file = find_file(path, follows_link);
+  mirror.copy_up(file);
+  return file;
 }
 
 // The last step of each change of a name, because the thread may have to wait.
@@ -59,10 +66,13 @@ bool open_file(Mirror& mirror, Thread& thread, const Call& call) {
     return false;
   const std::string path = locate(mirror.program, thread, call, {0, 1});
   const bool has_no_name = (flags & O_TMPFILE) == O_TMPFILE;
-  const RealFile old = find_file(path);
+  RealFile old = find_file(path);
   if (old.exists() && !has_no_name &&
       (!S_ISREG(old.status.st_mode) || old.path().starts_with("/proc/")))
     return false;
+  if (!old.exists()) copy_up_parent(mirror, path);
+  if ((flags & (O_ACCMODE | O_TRUNC)) != 0 && (flags & O_EXCL) == 0 && !has_no_name)
+    mirror.copy_up(old);
   if (flags & O_TRUNC) mirror.report_pages(old);
   const long result = thread.complete(call.with(2, flags & ~Word{O_DIRECT}));
   if (result == -EROFS) log_read_only(mirror.program, thread.read_text(call.args[1]));
@@ -88,6 +98,7 @@ void add_name(Mirror& mirror, Thread& thread, const Call& call, const PathArgume
   // On a full ext4, an empty file still fits, but a directory needs a block.
   if ((call.number == SYS_mkdir || call.number == SYS_mkdirat) && mirror.free_bytes() == 0)
     mirror.require_space(find_parent(path), find_file(path).exists());
+  copy_up_parent(mirror, path);
   const long result = thread.complete(call);
   if (result == -EROFS) log_read_only(mirror.program, thread.read_text(call.args[where.path]));
   if (result != 0) return;
@@ -98,6 +109,13 @@ void add_name(Mirror& mirror, Thread& thread, const Call& call, const PathArgume
     mirror.send(file_note::Link{id, mirror.name_on_disk(file).value()});
   mirror.track(file);
   change_folder(mirror, thread, path);
+}
+
+void add_link(Mirror& mirror, Thread& thread, const Call& call, const PathArgument& source,
+              const PathArgument& target) {
+  find_for_change(mirror, locate(mirror.program, thread, call, source),
+                  call.number == SYS_linkat && (call.args[4] & AT_SYMLINK_FOLLOW) != 0);
+  add_name(mirror, thread, call, target);
 }
 
 // The file of a Unix socket stays when its process is killed, and the next bind then fails.
@@ -118,21 +136,20 @@ bool bind_to_path(Mirror& mirror, Thread& thread, const Call& call) {
 }
 
 void remove_name(Mirror& mirror, Thread& thread, const Call& call, const PathArgument& where) {
-  const RealFile file =
-      find_file(locate(mirror.program, thread, call, where), /*follows_link=*/false);
+  const RealFile file = find_for_change(mirror, locate(mirror.program, thread, call, where));
   const std::string path = file.path();
   const std::optional<std::string> name = mirror.name_on_disk(file);
   if (thread.complete(call) != 0) return;
+  mirror.hide_lower(file, path);
   if (name) mirror.send(file_note::Remove{*name});
-  if (name) log_if_of_machine(mirror.program, file, path);
   mirror.release(file);
   change_folder(mirror, thread, path);
 }
 
 void rename_now(Mirror& mirror, Thread& thread, const Call& call, const std::string& from,
                 const std::string& to) {
-  const RealFile moved = find_file(from, /*follows_link=*/false);
-  const RealFile replaced = find_file(to, /*follows_link=*/false);
+  const RealFile moved = find_for_change(mirror, from);
+  const RealFile replaced = find_for_change(mirror, to);
   RealFile old_folder = find_parent(from);
   const std::string old_path = moved.path();
   const std::optional<std::string> old_name = mirror.name_on_disk(moved);
@@ -146,8 +163,9 @@ void rename_now(Mirror& mirror, Thread& thread, const Call& call, const std::str
   if (!old_name) return finish({});
   const std::string name = mirror.name_on_disk(moved).value();
   const bool is_exchange = call.number == SYS_renameat2 && (call.args[4] & RENAME_EXCHANGE) != 0;
+  mirror.hide_lower(moved, old_path);
+  mirror.hide_lower(replaced, path);
   mirror.send(file_note::Rename{*old_name, name, is_exchange});
-  log_if_of_machine(mirror.program, moved, old_path);
   if (!is_exchange) mirror.release(replaced);
   for (const std::string& changed : {path, old_path}) {
     if (RealFile file = find_file(changed, /*follows_link=*/false); file.exists())
@@ -186,10 +204,10 @@ bool handle_name_call(Mirror& mirror, Thread& thread, const Call& call) {
     case SYS_mknod: add_name(mirror, thread, call, {.path = 0}); break;
     case SYS_mkdirat:
     case SYS_mknodat: add_name(mirror, thread, call, {0, 1}); break;
-    case SYS_link:
+    case SYS_link: add_link(mirror, thread, call, {.path = 0}, {.path = 1}); break;
     case SYS_symlink: add_name(mirror, thread, call, {.path = 1}); break;
     case SYS_symlinkat: add_name(mirror, thread, call, {1, 2}); break;
-    case SYS_linkat: add_name(mirror, thread, call, {2, 3}); break;
+    case SYS_linkat: add_link(mirror, thread, call, {0, 1}, {2, 3}); break;
     case SYS_rmdir:
     case SYS_unlink: remove_name(mirror, thread, call, {.path = 0}); break;
     case SYS_unlinkat: remove_name(mirror, thread, call, {0, 1}); break;

@@ -158,7 +158,7 @@ void mount_names(const std::vector<HostLayout>& servers) {
   const std::string texts[] = {hosts, "passwd: files\ngroup: files\nhosts: files\n", "",
                                accounts_without_passwords()};
   for (int i = 0; const std::string path : kNameFiles) {
-    const std::string own = fmt::format("{}/.names{}", kHostsFolder, i);
+    const std::string own = fmt::format("{}/{}", kHostsFolder, name_file_of(i));
     require(write_file(own, texts[i++]) && (!fs::exists(path) || bind_mount(own, path)),
             "mount " + path);
   }
@@ -202,6 +202,8 @@ void show_checkout(const real::FolderView& view) {
   fs::create_directories(view.shown, ignored);
   require(real::mount_view(view), "mount " + view.shown);
 }
+
+bool make_read_only(const std::string& path) { return change_mounts(path, kReadOnly, 0); }
 
 Namespaces::Namespaces()
     : namespaces_{hold("/proc/self/ns/mnt"), hold("/proc/self/ns/net"), hold("/proc/self/ns/ipc")},

@@ -19,6 +19,11 @@ void leave_machine(const std::vector<HostLayout>& servers);
 // After that: mounts the view, unless it is there already. Throws Stopped.
 void show_checkout(const real::FolderView& view);
 
+// The file in kHostsFolder that stands for kNameFiles[index].
+inline std::string name_file_of(std::size_t index) { return ".names" + std::to_string(index); }
+// For one mount, without those in it. Returns false, with errno, if Linux refuses.
+bool make_read_only(const std::string& path);
+
 // Keeps the namespaces for mounts, network and IPC in which it was constructed.
 class Namespaces {
  public:

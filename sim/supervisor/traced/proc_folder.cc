@@ -14,9 +14,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The kernel lists its own ids in /proc, so a program gets a folder of links below this one.
-constexpr const char* kLists = "/run/.lists/";
-
 // For a path that began at an open folder.
 std::string with_own_ids(const Program& program, const fs::path& path) {
   fs::path own;
@@ -34,14 +31,14 @@ std::string with_own_ids(const Program& program, const fs::path& path) {
 
 std::optional<std::string> path_in_proc(const Program& program, std::string path,
                                         bool was_relative) {
-  if (path.starts_with(kLists)) path.erase(0, path.find("/proc"));
+  if (path.starts_with(kProcLists)) path.erase(0, path.find("/proc"));
   if (!(path + "/").starts_with("/proc/")) return std::nullopt;
   path = fs::path(path + "/").lexically_normal().parent_path();
   return was_relative ? with_own_ids(program, path) : path;
 }
 
 std::string list_ids(const Program& program, const Thread* owner) {
-  const fs::path folder = fmt::format("{}{}-{}/proc", kLists, program.host->node,
+  const fs::path folder = fmt::format("{}{}-{}/proc", kProcLists, program.host->node,
                                       owner == nullptr ? 0 : owner->process);
   fs::create_directories(folder);
   std::set<std::pair<fs::path, fs::path>> missing;

@@ -2,12 +2,15 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include <algorithm>
+#include <filesystem>
 #include <map>
 #include <variant>
 
 #include "nodes/base/assert.h"
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/host.h"
+#include "sim/supervisor/traced/host_users.h"
 #include "sim/supervisor/traced/record_streams.h"
 
 namespace plumbline::programs::supervisor {
@@ -52,11 +55,31 @@ class ProcessModel : public Model {
     return false;
   }
 
+  void start(const process_note::Launch& launch) {
+    program_.streams.standard[launch.command];  // which also a command that cannot start has
+    Invocation invocation{launch.words, launch.environment, launch.folder, launch.logs_stdout};
+    std::error_code error;
+    if (!launch.folder.empty()) std::filesystem::create_directories(launch.folder, error);
+    if (error) {
+      throw Stopped{"cannot-start", "cannot start a command in " + launch.folder + ": " +
+                                        error.message() + "; choose another folder"};
+    }
+    HostUser user;
+    if (!launch.user.empty() || host_.has_image()) {
+      user = find_host_user(launch.user);
+      if (std::ranges::none_of(launch.environment,
+                               [](auto& one) { return one.starts_with("HOME="); }))
+        invocation.environment.push_back("HOME=" + user.home);
+    }
+    program_.start_command(launch.command, invocation, launch.salt);
+    for (auto& [id, thread] : program_.threads) {
+      if (thread.command == launch.command) thread.settings = user.settings;
+    }
+  }
+
   void on(const process_note::Launch& launch) {
     try {
-      program_.start_command(launch.command,
-                             {launch.words, launch.environment, launch.folder, launch.logs_stdout},
-                             launch.salt);
+      start(launch);
     } catch (const Stopped& stopped) {
       if (stopped.kind != "cannot-start" || !program_.streams.standard.contains(launch.command))
         throw;

@@ -21,7 +21,8 @@ constexpr int kPunchHole = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
 
 void truncate_file(Mirror& mirror, Thread& thread, const Call& call, const PathArgument& where) {
   const auto size = static_cast<off_t>(call.args[1]);
-  const RealFile before = find_file(mirror.program, thread, call, where);
+  RealFile before = find_file(mirror.program, thread, call, where);
+  mirror.copy_up(before);
   fail_unless(size <= kFileBytesMax || !mirror.is_on_disk(before), EFBIG);
   if (size >= 0) mirror.report_pages(before, size);
   if (thread.complete(call) != 0) return;

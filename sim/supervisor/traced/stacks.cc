@@ -14,6 +14,7 @@
 
 #include "sim/frames/printed.h"
 #include "sim/supervisor/traced/calls.h"
+#include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/program.h"
 
 namespace plumbline::programs::supervisor {
@@ -29,9 +30,11 @@ std::filesystem::path executable_of(const Thread& thread) {
 }
 
 // To read the debug information of a server takes long, so all its starts share it.
-symbols::Symbols& symbols_for(const Thread& thread) {
-  static std::map<std::filesystem::path, symbols::Symbols> by_executable;
-  const std::filesystem::path executable = executable_of(thread);
+symbols::Symbols& symbols_for(const Program& program, const Thread& thread) {
+  static std::map<std::string, symbols::Symbols> by_executable;
+  const Host* const host = program.host;
+  const std::string image = host != nullptr && host->has_image() ? host->layout().image : "";
+  const std::string executable = image + executable_of(thread).string();
   if (!by_executable.contains(executable) && by_executable.size() == kExecutablesKept)
     by_executable.clear();
   return by_executable[executable];
@@ -139,8 +142,9 @@ frames::Stacks dump_of(Program& program, ThreadId process, int signal) {
 std::vector<symbols::Resumption> unwind(Program& program, const Thread& thread,
                                         const user_regs_struct& registers) {
   std::vector<symbols::Resumption> stack;
-  program.children.do_aside(
-      [&] { stack = symbols_for(thread).unwind(thread.tid(), in_dwarf_order(registers)); });
+  program.children.do_aside([&] {
+    stack = symbols_for(program, thread).unwind(thread.tid(), in_dwarf_order(registers));
+  });
   return stack;
 }
 
@@ -148,7 +152,7 @@ std::vector<frames::Frame> frames_of(Program& program, const Thread& thread,
                                      const user_regs_struct& registers) {
   std::vector<frames::Frame> all;
   program.children.do_aside([&] {
-    symbols::Symbols& symbols = symbols_for(thread);
+    symbols::Symbols& symbols = symbols_for(program, thread);
     all = symbols.frames_of(symbols.unwind(thread.tid(), in_dwarf_order(registers)));
   });
   return all;
@@ -157,7 +161,8 @@ std::vector<frames::Frame> frames_of(Program& program, const Thread& thread,
 symbols::Place place_of(Program& program, const Thread& thread) {
   symbols::Place place;
   program.children.do_aside([&] {
-    place = symbols_for(thread).place_with_caller(thread.tid(), in_dwarf_order(thread.registers()));
+    place = symbols_for(program, thread)
+                .place_with_caller(thread.tid(), in_dwarf_order(thread.registers()));
   });
   return place;
 }

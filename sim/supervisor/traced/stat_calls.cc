@@ -56,6 +56,21 @@ struct stat show_file(ShownNumbers& shown, struct stat file) {
   return file;
 }
 
+struct stat show_lower(ShownNumbers& shown, struct stat file, const LowerFile& lower) {
+  file.st_dev = show_device(shown, lower.device);
+  file.st_ino = lower.number;
+  file.st_mode = lower.mode;
+  file.st_uid = lower.user;
+  file.st_gid = lower.group;
+  file.st_mtim = {lower.modified_ns / kSecond, lower.modified_ns % kSecond};
+  file.st_atim = file.st_ctim = file.st_mtim;
+  if (S_ISDIR(file.st_mode)) file.st_size = kBlockBytes;
+  if (S_ISDIR(file.st_mode)) file.st_nlink = 1;
+  file.st_blksize = kBlockBytes;
+  file.st_blocks = round_to_blocks(file.st_size) / 512;
+  return file;
+}
+
 // The arguments are those of fstatat.
 struct stat stat_real(Program& program, Thread& thread, int folder, Word address, Word flags) {
   const bool may_be_empty = (flags & AT_EMPTY_PATH) != 0;
@@ -120,14 +135,22 @@ ShownNumbers::ShownNumbers(const Mirror& mirror) {
     show_device(*this, find_file(folder_of_host(node)).status.st_dev);
   last_virtual_device = devices.size();
   // Each start mounts these anew, and they must keep their numbers.
-  for (const auto& [real, on_disk] : mirror.roots())
-    show_device(*this, find_file(real).status.st_dev);
+  for (const auto& [path, root] : mirror.roots().all)
+    show_device(*this, root.device != 0 ? root.device : find_file(path).status.st_dev);
 }
 
 bool handle_stat_call(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call) {
   const auto& args = call.args;
   const auto look = [&](int folder, Word path, Word flags) {
-    return show_file(shown, stat_real(mirror.program, thread, folder, path, flags));
+    const struct stat real = stat_real(mirror.program, thread, folder, path, flags);
+    if (!mirror.has_layout() || find_record(real) != nullptr) return show_file(shown, real);
+    const RealFile file =
+        find_file(mirror.program, thread, {SYS_newfstatat, {static_cast<Word>(folder), path}},
+                  {0, 1, path == 0 || (flags & AT_SYMLINK_NOFOLLOW) == 0});
+    const auto lower = file.status.st_ino == real.st_ino
+                           ? mirror.roots().lower_file(file.path(), real)
+                           : std::nullopt;
+    return lower ? show_lower(shown, real, *lower) : show_file(shown, real);
   };
   const auto answer = [&](Word address, const auto& file) {
     thread.store(address, file);

@@ -374,11 +374,9 @@ class FilesInHostFolder : public Files {
 };
 
 TEST_F(FilesInHostFolder, ChangesGoToTheDisk) {
-  EXPECT_EQ(run_there("mkdir d; chown 5 d; mv g d; echo new >>f; sync f"),
-            "plumbline: " + folder +
-                "/g belongs to the machine, and returns when the host starts again\n");
+  EXPECT_EQ(run_there("mkdir d; chown 5 d; mv g d; echo new >>f; sync f"), "");
   simulation.power_loss(kServer);
-  EXPECT_EQ(run_there("cat f d/g; stat -c %u d"), "old\nnew\nold\n5\n");
+  EXPECT_EQ(run_there("cat f d/g; stat -c %u d; ls"), "old\nnew\nold\n5\nd\nf\n");
   simulation.kill(kServer);
   simulation.wipe_disk(kServer);
   EXPECT_EQ(run_there("ls; cat f"), "f\ng\nold\n");

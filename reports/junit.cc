@@ -66,6 +66,24 @@ std::string blocks(const SuiteSummary& summary, Totals& totals) {
   return out;
 }
 
+// A failed one has the case of its cluster, and sufficiency_case() counts those that lack a seed.
+std::string property_cases(const SuiteSummary& summary, Totals& totals) {
+  std::string out;
+  for (const Property& one : summary.properties.sorted()) {
+    if (one.status() == Property::Status::kFailed) continue;
+    const bool has_held = one.status() == Property::Status::kHeld;
+    const std::string result = one.describe(summary.total());
+    ++totals.tests;
+    totals.skipped += has_held ? 0 : 1;
+    out += fmt::format(
+        "  <testcase classname=\"property.{}\" name=\"{}\" time=\"0.000\">\n   {}\n  </testcase>\n",
+        markup(one.kind), markup(one.id),
+        has_held ? "<system-out>" + result + "</system-out>"
+                 : "<skipped message=\"" + result + "\"/>");
+  }
+  return out;
+}
+
 std::string prose(const Cluster& cluster) {
   const SeedLine& first = cluster.first();
   std::string text =
@@ -151,7 +169,8 @@ std::string properties(const SuiteSummary& summary) {
 
 std::string suite_junit(const SuiteSummary& summary) {
   Totals totals;
-  std::string cases = blocks(summary, totals);
+  std::string cases = property_cases(summary, totals);
+  cases += blocks(summary, totals);
   for (const Cluster& cluster : summary.clusters) cases += cluster_case(cluster, summary, totals);
   cases += retest_cases(summary, totals);
   cases += sufficiency_case(summary, totals);

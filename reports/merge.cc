@@ -59,6 +59,11 @@ std::vector<std::string> LineMerger::add(std::string_view text, const std::strin
       continue;
     }
     if (json.contains("replay")) json["replay"] = replay_in(out_, text_in(json, "replay"));
+    if (member(json, "further_failures").is_array()) {
+      for (Json& one : json["further_failures"]) {
+        if (one.is_object()) one["replay"] = replay_in(out_, text_in(one, "replay"));
+      }
+    }
     const bool stopped = text_in(json, "verdict") == look_of(SeedVerdict::kInfrastructure).name;
     std::string& kept = lines_[run_key(json)][stopped ? kStopped : text_in(json, "trace_hash")];
     std::string mine = dumped(json);

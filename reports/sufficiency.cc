@@ -16,6 +16,16 @@ Share indeterminate_share(const VerdictCounts& counts) {
           total_of(counts) - count_of(counts, SeedVerdict::kInfrastructure)};
 }
 
+std::string lacking_properties(const SuiteSummary& summary) {
+  std::vector<Property> lacking = summary.properties.sorted();
+  std::erase_if(lacking, [](const Property& one) { return !one.is_lacking(); });
+  if (lacking.empty()) return {};
+  return fmt::format(
+      "no seed has met the assertion \"{}\"{}; run more seeds, or change the workload",
+      shortened(lacking.front().id, 200),
+      lacking.size() == 1 ? "" : " and " + counted(lacking.size() - 1, "other"));
+}
+
 }  // namespace
 
 std::vector<std::string> insufficiencies(const SuiteSummary& summary) {
@@ -44,6 +54,10 @@ std::vector<std::string> insufficiencies(const SuiteSummary& summary) {
   for (const std::string& probe : summary.lacking_probes()) {
     reasons.push_back("required probe " + probe + " was never reached");
   }
+  // Another shard may reach them.
+  if (const std::string reason = lacking_properties(summary);
+      !reason.empty() && !summary.lacks_shards)
+    reasons.push_back(reason);
   return reasons;
 }
 

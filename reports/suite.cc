@@ -182,7 +182,20 @@ class Collector {
     } else {
       cluster(json, line);
     }
+    summary_.properties.add(json);
+    if (json.contains("further_failures")) further_failures(json, line.seed);
     summary_.seeds.push_back(std::move(line));
+  }
+
+  // Each counts for its group as if it were the verdict of the seed.
+  void further_failures(Json json, std::uint64_t seed) {
+    const Json all = member(json, "further_failures");
+    for (const char* name : {"further_failures", "former_identity", "stacks"}) json.erase(name);
+    for (const Json& failure : all) {
+      if (!failure.is_object()) continue;
+      json.update(failure);
+      cluster(json, seed_line(json, seed, SeedVerdict::kViolation));
+    }
   }
 
   // Cautions that begin with the same words are one. Numbers, and so nodes, do not count.

@@ -11,6 +11,7 @@
 
 #include "checker/history/result.h"
 #include "reports/first_writes.h"
+#include "reports/properties.h"
 #include "reports/seed_verdict.h"
 #include "reports/share.h"
 #include "reports/tracked_failure.h"
@@ -151,6 +152,8 @@ struct SuiteSummary {
   std::map<std::string, std::string> acceptances = {};
   std::map<std::string, std::uint64_t> cautions = {};  // see checker::CheckResult::cautions
   std::optional<Share> crash_points = {};  // of `plumbline crash`, whose seeds are disks
+  Properties properties = {};
+  bool lacks_shards = false;  // one is missing, or has not finished
 
   // The rows of a report that has only one table of verdicts, and the heading of their names.
   const std::map<std::string, VerdictCounts>& rows() const {

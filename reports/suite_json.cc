@@ -114,6 +114,8 @@ std::string suite_json(const SuiteSummary& summary) {
                {"gone", summary.gone},
                {"notes", summary.notes}};
   for (const auto& [name, traffic] : summary.traffic) json["traffic"][name] = traffic.json();
+  if (Json properties = summary.properties.json(); !properties.empty())
+    json["properties"] = std::move(properties);
   if (summary.has_memory || !summary.tracked.empty())
     json["failures"] = tracked_json(summary.tracked);
   for (const auto& [name, counts] : summary.scenarios) {

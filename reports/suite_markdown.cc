@@ -142,6 +142,7 @@ std::string suite_markdown(const SuiteSummary& summary) {
   }
   for (const auto& [what, count] : summary.cautions)
     out += "> **Caution:** " + text_cell(what) + ": " + with_commas(count) + "\n\n";
+  out += summary.properties.markdown_table(summary.total());
   out += tracked_markdown(summary) + verdict_table(summary) + cluster_sections(summary);
   if (!summary.functions.empty()) out += function_table(summary);
   out += first_write_table(summary) + probe_list(summary);

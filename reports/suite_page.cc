@@ -301,6 +301,7 @@ std::string suite_page(const SuiteSummary& summary) {
   for (const auto& [what, count] : summary.cautions)
     body += banner("Caution: " + what + ": " + with_commas(count));
   for (const std::string& note : summary.notes) body += banner(note);
+  body += summary.properties.html(summary.total());
   body += tracked_section(summary) + clusters(summary) + verdict_tables(summary) + matrix(summary) +
           functions(summary) + traffic_section(summary) + faults(summary) + first_writes(summary) +
           excuses(summary) + probes(summary) + slowest(summary);

@@ -152,7 +152,7 @@ std::string suite_table(const SuiteSummary& summary, const TableOptions& options
   for (const auto& [name, counts] : summary.rows()) {
     layout.name_width = std::max(layout.name_width, std::min(plain(name).size(), kNameMax));
   }
-  std::string out = header(layout, summary);
+  std::string out = summary.properties.text(summary.total()) + header(layout, summary);
   for (const auto& [name, counts] : summary.rows()) {
     out += row(layout, shortened(name, kNameMax), counts);
   }

@@ -22,6 +22,7 @@
 #include "scenarios/explore/crashes/diagnosis.h"
 #include "scenarios/explore/run_outcome.h"
 #include "scenarios/explore/seed_job.h"
+#include "scenarios/run/assertion_verdict.h"
 #include "scenarios/run/checkout.h"
 #include "scenarios/run/disk_files.h"
 #include "scenarios/run/fault_text.h"
@@ -168,6 +169,8 @@ std::string text_of_verdict(const scenarios::RunFile& file, const Replayed& repl
                         scenarios::describe_meeting(period.fault, period.met));
   }
   for (const std::string& caution : result.cautions) text += "note: " + caution + "\n";
+  for (const scenarios::Violation& other : scenarios::further_failures(result))
+    text += "note: the run has another failure: " + other.sentence + "\n";
   if (!result.last_output.empty()) text += "its last output:\n" + result.last_output;
   text += result.brief_stacks;
   if (replayed.trace && result.verdict != scenarios::RunVerdict::kPass &&

@@ -80,9 +80,14 @@ Result<std::vector<std::string>> move_results(const fs::path& out, const Campaig
     if (!changed.contains(scenario)) continue;
     if (reason.empty()) reason = changed.at(scenario);
     // With the same build, the explanation of this run would pass for that of the next one.
-    std::error_code ignored;
-    if (const std::string run = reports::text_in(json, "run"); reports::is_run_folder(run))
-      fs::remove(out / run / "shrunk/why.json", ignored);
+    const auto forget_explanation = [&](const reports::Json& failure) {
+      std::error_code ignored;
+      if (const std::string run = reports::text_in(failure, "run"); reports::is_run_folder(run))
+        fs::remove(out / run / "shrunk/why.json", ignored);
+    };
+    forget_explanation(json);
+    for (const reports::Json& one : reports::member(json, "further_failures"))
+      forget_explanation(one);
   }
   if (outdated.empty()) return std::vector<std::string>();
   const fs::path aside = out / "outdated.jsonl";

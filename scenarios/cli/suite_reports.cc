@@ -31,8 +31,11 @@ constexpr const char* kLedgerCopy = "ledger-copy.db";
 
 void write_run_pages(const std::string& out, const reports::SuiteSummary& summary) {
   std::size_t pages = 0;
-  for (const reports::Cluster& cluster : summary.clusters) {
-    for (const reports::SeedLine& line : cluster.examples) {
+  // The first seed of each group comes before the second one of any.
+  for (std::size_t rank = 0; rank < reports::kExamplesPerCluster; ++rank) {
+    for (const reports::Cluster& cluster : summary.clusters) {
+      if (rank >= cluster.examples.size()) continue;
+      const reports::SeedLine& line = cluster.examples[rank];
       if (!reports::is_run_folder(line.run) || pages == kPagesMax) continue;
       ++pages;
       write_run_page((fs::path(out) / line.run).string());
@@ -224,6 +227,7 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   reports::set_folder(out, summary);
   reports::add_portable_replays(campaigns, arguments.artifact, summary);
   reports::add_probe_chances(campaigns, summary);
+  summary.lacks_shards = !reports::incomplete_shards(campaigns).empty();
   reports::add_stores(campaigns, summary);
   reports::add_crash_points(campaigns, summary);
   if (!campaigns.empty()) summary.occasion = {campaigns.back().commit, campaigns.back().date};

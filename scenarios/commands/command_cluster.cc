@@ -84,6 +84,8 @@ void CommandCluster::start_everything() {
   options.on_core = [this](NodeId host, const programs::CoreFile& core) {
     note_core({simulation().name(host), now(), core});
   };
+  if (!scenario().has_crash_points())
+    options.on_record = [this](NodeId host, std::string_view line) { tally_.take(host, line); };
   host_.emplace(simulation(), std::move(options),
                 scenario().has_crash_points() && crash().fails_calls);
   nemesis_->arm();
@@ -183,10 +185,14 @@ void CommandCluster::revise_verdict(RunResult& result) const {
         untested_.empty() ? "the run reached the limit of events; shorten it" : untested_);
   }
   result.cautions = command_->cautions();
-  if (last_->has_succeeded()) return programs::replace_verdict(result, RunVerdict::kPass, "", "");
+  if (last_->has_succeeded()) {
+    programs::replace_verdict(result, RunVerdict::kPass, "", "");
+    return tally_.add_doubts(result);
+  }
   const bool is_judged = crashed_ && (last_->end || last_->stopped->kind == "hang");
   is_judged ? judge_check(result) : judge_test(result);
   last_->remarks.add_to(result);
+  tally_.add_doubts(result);
 }
 
 void CommandCluster::judge_test(RunResult& result) const {

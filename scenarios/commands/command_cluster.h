@@ -9,7 +9,9 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "scenarios/assertions/tally.h"
 #include "scenarios/commands/command_host.h"
 #include "scenarios/commands/prepared_command.h"
 #include "scenarios/crash_points/finding.h"
@@ -40,6 +42,7 @@ class CommandCluster final : public scenarios::SimCluster, public programs::Insp
   }
   void add_to(scenarios::RunResult& result) const override;
   void revise_verdict(scenarios::RunResult& result) const override;
+  std::vector<scenarios::AssertionResult> asserted() const override { return tally_.results(); }
   std::map<std::string, std::string> further_files() const override;
   const sim::DiskState* crashed_disk() const override {
     return crashed_ ? &crashed_->disk : nullptr;
@@ -66,6 +69,7 @@ class CommandCluster final : public scenarios::SimCluster, public programs::Insp
   crash::Finding explain() const;
 
   const std::shared_ptr<PreparedCommand> command_;
+  assertions::Tally tally_{simulation()};  // empty with crash points
   std::optional<CommandHost> host_;
   scenarios::Nemesis* nemesis_ = nullptr;
   std::function<void()> end_faults_;

@@ -7,6 +7,7 @@
 #include "reports/suite.h"
 #include "scenarios/explore/crashes/diagnosis.h"
 #include "scenarios/explore/guided_search.h"
+#include "scenarios/run/assertion_verdict.h"
 #include "scenarios/spec/run_file.h"
 #include "scenarios/spec/scenario_file.h"
 
@@ -16,6 +17,15 @@ namespace {
 bool is_failure(const reports::Json& line) {
   const std::string verdict = reports::text_in(line, "verdict");
   return verdict != "pass" && verdict != "indeterminate" && verdict != "infrastructure";
+}
+
+// The line itself and its further failures, as far as they have a directory.
+std::vector<reports::Json> saved_failures_of(const std::string& line) {
+  std::vector<reports::Json> all = {reports::parsed(line)};
+  const reports::Json further = reports::member(all.front(), "further_failures");
+  all.insert(all.end(), further.begin(), further.end());
+  std::erase_if(all, [](const reports::Json& one) { return reports::text_in(one, "run").empty(); });
+  return all;
 }
 
 }  // namespace
@@ -106,20 +116,44 @@ std::string Campaign::line_of_dead_job(const SeedJob& job, const JobEnd& end) {
   return reports::dumped(json);
 }
 
+// An assertion may fail in each seed, and a saved run costs two further runs.
+void Campaign::count_saved_assertions(const std::string& line) {
+  for (const reports::Json& failure : saved_failures_of(line)) {
+    const std::string identity = reports::text_in(failure, "identity");
+    if (reports::text_in(failure, "property") == kAssertionProperty &&
+        ++saved_runs_[identity] == reports::kExamplesPerCluster)
+      identities_.insert(identity);
+  }
+}
+
+// All directories of one seed have the same trace.
+void Campaign::complete_traces(const std::string& line, ForkPool& pool) {
+  std::vector<std::string> all;
+  for (const reports::Json& failure : saved_failures_of(line))
+    all.push_back(options_.out + "/" + reports::text_in(failure, "run"));
+  if (all.empty()) return;
+  const auto complete = trace_completing_job(*options_.systems, all.front(),
+                                             reports::count_in(reports::parsed(line), "events"));
+  const auto complete_all = [complete, all] {
+    std::string answer = complete();
+    for (std::size_t i = 1; i < all.size(); ++i) {
+      std::error_code ignored;
+      std::filesystem::copy_file(all.front() + "/trace.bin", all[i] + "/trace.bin",
+                                 std::filesystem::copy_options::overwrite_existing, ignored);
+    }
+    return answer;
+  };
+  pool.follow_up(complete_all, [this, directory = all.front()](const JobEnd& end) {
+    if (end.how == JobEnd::How::kTimedOut)
+      progress_.notes.push_back(note_unfinished_trace(directory));
+  });
+}
+
 void Campaign::record(std::string line, std::uint64_t cpu_us, ForkPool& pool) {
   if (const reports::Json json = reports::parsed(line); is_failure(json)) {
     ++progress_.failures;
-    const std::string run = reports::text_in(json, "run");
     if (options_.has_crash_points()) identities_.insert(reports::text_in(json, "identity"));
-    if (!run.empty()) {
-      const std::string directory = options_.out + "/" + run;
-      pool.follow_up(
-          trace_completing_job(*options_.systems, directory, reports::count_in(json, "events")),
-          [this, directory](const JobEnd& end) {
-            if (end.how == JobEnd::How::kTimedOut)
-              progress_.notes.push_back(note_unfinished_trace(directory));
-          });
-    }
+    complete_traces(line, pool);
   }
   line.pop_back();  // the closing brace: what only the parent knows is added
   if (written_) written_ = results_.append(line + ",\"cpu_us\":" + std::to_string(cpu_us) + "}");
@@ -173,6 +207,9 @@ Status Campaign::run(const std::function<bool()>& interrupted,
   };
   const auto finish = [&](std::uint64_t number, const JobEnd& end) {
     record(end.has_answer() ? end.answer : line_of_dead_job(job(number), end), end.cpu_us, pool);
+    // A report shows the lowest seeds of a failure, which those of regressions need not be.
+    if (end.has_answer() && number >= options_.regressions.size())
+      count_saved_assertions(end.answer);
     open_points_.erase(number);
     count_points();
   };

@@ -101,13 +101,17 @@ class Campaign {
   std::uint64_t job_count() const {
     return options_.regressions.size() + (options_.guided ? 0 : options_.count);
   }
+  void count_saved_assertions(const std::string& line);
+  void complete_traces(const std::string& line, ForkPool& pool);
   void record(std::string line, std::uint64_t cpu_us, ForkPool& pool);
 
   CampaignOptions options_;
   CampaignProgress progress_;
   std::uint64_t next_ = 0;
-  std::set<std::string> have_;        // the runs whose lines are there already
-  std::set<std::string> identities_;  // of the crash points that have failed so far
+  std::set<std::string> have_;  // the runs whose lines are there already
+  // Of the crash points that have failed so far, and of the assertions that have enough saved runs.
+  std::set<std::string> identities_;
+  std::map<std::string, std::size_t> saved_runs_;  // of assertions, by identity
   // CrashSeed::points_before of the jobs that run, and of the newest one.
   std::map<std::uint64_t, std::uint64_t> open_points_;
   std::uint64_t points_drawn_ = 0;

@@ -8,6 +8,7 @@
 
 #include "checker/check.h"
 #include "nodes/base/json/json.h"
+#include "scenarios/run/assertion_verdict.h"
 #include "scenarios/run/check_options.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/workload/generated_client.h"
@@ -82,7 +83,9 @@ std::optional<RunResult> break_off_at(SimRun& run, const std::string& identity) 
 
 std::set<std::uint64_t> witness_of(const RunResult& result) {
   const checker::Report* const finding = result.checked.finding();
-  if (finding == nullptr || result.verdict != RunVerdict::kViolation) return {};
+  if (finding == nullptr || result.verdict != RunVerdict::kViolation ||
+      result.property == kAssertionProperty)
+    return {};
   std::set<std::uint64_t> witness(finding->witness.begin(), finding->witness.end());
   witness.erase(witness.lower_bound(result.history.operations.size()), witness.end());
   return witness;
@@ -206,6 +209,7 @@ class WatchedRun {
     }
     const TrueTime faults_ended = cluster_.now();
     const bool is_healthy = goes_on && !cluster_.recorder().objection() &&
+                            !has_failed_assertion() &&
                             check_so_far(cluster_).verdict != checker::Verdict::kInvalid;
     if (stop.if_healthy && is_healthy) return R"({"healthy": true})";
     run_.run();
@@ -217,6 +221,13 @@ class WatchedRun {
     return file_.scenario.has_server()
                ? cluster_.recorder().stages().absent.has_value()
                : cluster_.now() >= TrueTime{} + final_phase_of(file_.scenario);
+  }
+
+  // Only the one that the file is about counts, because another one may fail in each run.
+  bool has_failed_assertion() const {
+    return std::ranges::any_of(cluster_.asserted(), [this](const AssertionResult& one) {
+      return one.failure && identity_of_assertion(file_.scenario, *one.failure) == file_.identity;
+    });
   }
 
   nlohmann::json describe(const RunResult& result, TrueTime faults_ended, bool was_healthy) const {

@@ -78,7 +78,8 @@ RunFile run_before(const RunFile& run, Duration at) {
                  .seed = run.seed,
                  .overrides = run.overrides,
                  .plant = run.plant,
-                 .futures = run.futures};
+                 .futures = run.futures,
+                 .identity = run.identity};
   std::erase_if(before.futures, [at](const Future& future) { return future.at >= at; });
   return before;
 }

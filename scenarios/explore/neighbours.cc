@@ -35,7 +35,8 @@ reports::Retest::Ending ending_of(const RunOutcome& outcome, const RunFile& run,
   if (has_failure_of(outcome, run)) return kSameFailure;
   if (!outcome.failed()) return outcome.verdict == name_of(RunVerdict::kPass) ? kPass : kOpen;
   found.other_failures.insert(identity_of(run.scenario, outcome.kind));
-  return kOtherFailure;
+  // A failed assertion ends no run, so it has not kept this failure from showing.
+  return outcome.passes_otherwise ? kPass : kOtherFailure;
 }
 
 // The outcomes of the first runs, as far as they have begun.
@@ -88,6 +89,7 @@ reports::Retest retest_crash_points(const Systems& systems, const RunFile& run,
 RunFile whole_of(const RunFile& run) {
   RunFile whole{run.scenario, run.seed, run.overrides, run.plant};
   whole.futures = run.futures;
+  whole.identity = run.identity;
   whole.has_raft_settings = run.has_raft_settings;
   if (!run.whole) return whole;
   whole.scenario = run.whole->scenario;

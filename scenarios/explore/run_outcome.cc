@@ -6,6 +6,7 @@
 #include "nodes/base/json/json.h"
 #include "scenarios/explore/crashes/diagnosis.h"
 #include "scenarios/explore/seed_job.h"
+#include "scenarios/run/assertion_verdict.h"
 #include "scenarios/run/identity.h"
 #include "sim/vitals.h"
 
@@ -20,6 +21,7 @@ std::string answer_with(const RunOutcome& outcome) {
                                          {"property", outcome.property},
                                          {"kind", outcome.kind},
                                          {"former_kind", outcome.former_kind},
+                                         {"passes_otherwise", outcome.passes_otherwise},
                                          {"hash", outcome.trace_hash},
                                          {"at_ns", outcome.at.ns},
                                          {"events", outcome.events},
@@ -36,6 +38,7 @@ std::string answer_with(const RunResult& result, const SimCluster& cluster) {
   outcome.kind = kind_of_failure(result);
   outcome.former_kind = former_kind_of_failure(result);
   outcome.logs = result.logs;
+  outcome.passes_otherwise = result.passes_otherwise;
   for (const ClientSlot& slot : cluster.clients())
     outcome.operations_max =
         std::max(outcome.operations_max, static_cast<std::int64_t>(slot.next_operation));
@@ -65,7 +68,8 @@ bool RunOutcome::failed() const {
 
 bool RunOutcome::fails_like(const RunOutcome& other) const {
   const bool has_causes =
-      verdict == name_of(RunVerdict::kLiveness) && !kind.empty() && !other.kind.empty();
+      (verdict == name_of(RunVerdict::kLiveness) || property == kAssertionProperty) &&
+      !kind.empty() && !other.kind.empty();
   return verdict == other.verdict && property == other.property &&
          (!has_causes || kind == other.kind);
 }
@@ -98,7 +102,8 @@ RunOutcome outcome_of(const JobEnd& end) {
             answer.value("kind", ""),
             answer.value("operations_max", std::int64_t{0}),
             answer.value("logs", decltype(RunOutcome::logs)()),
-            answer.value("former_kind", "")};
+            answer.value("former_kind", ""),
+            answer.value("passes_otherwise", false)};
   }
   if (end.how == JobEnd::How::kFinished || end.is_fault_of_machine()) return {};
   const Diagnosis found = diagnose(end);

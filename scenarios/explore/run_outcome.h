@@ -32,9 +32,11 @@ struct RunOutcome {
   std::int64_t operations_max = 0;                 // that one client has come to; 0: unknown
   std::map<std::string, std::uint64_t> logs = {};  // see RunResult
   std::string former_kind = {};                    // see former_kind_of_failure()
+  bool passes_otherwise = false;                   // see RunResult
 
   bool failed() const;
-  // Whether it breaks the same property. All liveness failures share one, so their causes count.
+  // Whether it breaks the same property. All liveness failures share one, and so do all assertions,
+  // so their causes count.
   bool fails_like(const RunOutcome& other) const;
 };
 

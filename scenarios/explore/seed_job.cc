@@ -1,5 +1,6 @@
 #include "scenarios/explore/seed_job.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include "reports/text.h"
@@ -15,7 +16,10 @@
 #include "sim/trace_recorder.h"
 
 #ifdef PLUMBLINE_PLANTS
+#include "nodes/base/hash.h"
+#include "nodes/base/hex.h"
 #include "plumbline_plants.h"
+#include "scenarios/run/assertion_verdict.h"
 #endif
 
 namespace plumbline::scenarios {
@@ -23,6 +27,11 @@ namespace {
 
 sim::TraceMemory kept_records() {
   return {.keep = sim::TraceMemory::Keep::kLast, .count = 200'000};
+}
+
+std::string replay_command_for(const SeedJob& job, const std::string& run) {
+  return job.program + " replay " +
+         reports::shell_word((std::filesystem::path(job.out) / run / "run.json").string());
 }
 
 // The messages of a program differ in their bodies, which only the texts of the records have.
@@ -117,6 +126,39 @@ std::string compare_with_linux(RunFile file, const std::string& run_json) {
          " with what ext4 and XFS can leave";
 }
 
+// Gives each failed assertion beside the verdict a directory, in which it is the verdict.
+std::vector<FurtherFailure> save_further_failures(const SeedJob& job, const RunResult& result,
+                                                  const SimCluster& cluster) {
+  constexpr int kDirectoriesMax = 20;  // later seeds save the others
+  std::vector<FurtherFailure> all;
+  for (int saved = 0; const Violation& failure : further_failures(result)) {
+    FurtherFailure& one = all.emplace_back(FurtherFailure{failure});
+    const std::string identity = identity_of_assertion(job.request.scenario, failure);
+    if (job.known_failures.contains(identity) || saved++ >= kDirectoriesMax) continue;
+    const std::string run = job.run_directory() + "-" + hex16(hash_bytes(identity)).substr(0, 8);
+    RunFile file = run_file(job.request, job.plant);
+    file.replay = replay_command_for(job, run);
+    RunResult own = result;
+    judge_by_assertion(failure, own);
+    if (write_run_directory(std::filesystem::path(job.out) / run, file, own, cluster))
+      one = {failure, run, file.replay};
+  }
+  return all;
+}
+
+// No tripwire guards a program, so its failures count only if they repeat.
+bool has_failure_to_repeat(const SeedJob& job, const RunResult& result) {
+  const Scenario& scenario = job.request.scenario;
+  const auto is_new = [&](const std::string& identity) {
+    return !identity.empty() && !job.known_failures.contains(identity);
+  };
+  return scenario.program &&
+         (is_new(identity_of(scenario, kind_of_failure(result))) ||
+          std::ranges::any_of(further_failures(result), [&](const Violation& failure) {
+            return is_new(identity_of_assertion(scenario, failure));
+          }));
+}
+
 Scenario draw_by_its_rules(const Scenario& scenario, KeyedRandom& random) {
   if (!scenario.swarm || !scenario.program) return draw(scenario, random);
   if (scenario.has_server()) return draw_for_server(scenario, random);
@@ -128,10 +170,7 @@ Scenario draw_by_its_rules(const Scenario& scenario, KeyedRandom& random) {
 
 std::string SeedJob::run_directory() const { return "runs/" + run_name(request); }
 
-std::string SeedJob::replay_command() const {
-  return program + " replay " +
-         reports::shell_word((std::filesystem::path(out) / run_directory() / "run.json").string());
-}
+std::string SeedJob::replay_command() const { return replay_command_for(*this, run_directory()); }
 
 Recording SeedJob::recording() const {
   RunFile file = run_file(request, plant);
@@ -168,7 +207,8 @@ RunRequest request_of(const Systems& systems, const RunFile& file) {
           .seed = file.seed,
           .overrides = file.overrides,
           .trace = kept_records(),
-          .futures = file.futures};
+          .futures = file.futures,
+          .sought_failure = file.identity};
 }
 
 bool select_plant(const std::string& id) {
@@ -195,15 +235,18 @@ std::string run_seed(const SeedJob& job) {
 
 std::string finish_seed(const SeedJob& job, SimRun& run) {
   run.run();
-  RunResult result = run.judge();
+  RunResult result = run.judge_seeking("");  // so that all further failures are assertions
   const std::filesystem::path directory = std::filesystem::path(job.out) / job.run_directory();
   RunFile file = run_file(job.request, job.plant);
   file.replay = job.replay_command();
-  // No tripwire guards a program, so its failures count only if they repeat.
-  const std::string identity = identity_of(file.scenario, kind_of_failure(result));
-  const bool is_known = !identity.empty() && job.known_failures.contains(identity);
-  const bool must_repeat = file.scenario.program && !identity.empty();
-  if ((job.check_determinism || must_repeat) && !result.is_interrupted && !is_known) {
+  const auto is_known = [&] {
+    const std::string identity = identity_of(file.scenario, kind_of_failure(result));
+    return !identity.empty() && job.known_failures.contains(identity);
+  };
+  const bool must_repeat = has_failure_to_repeat(job, result);
+  const bool is_sampled =
+      job.check_determinism && (!is_known() || result.property == kAssertionProperty);
+  if ((is_sampled || must_repeat) && !result.is_interrupted) {
     std::error_code ignored;
     std::filesystem::create_directories(directory, ignored);
     // The directory may have this seed's failure from before a fix, which `retest` still needs.
@@ -216,7 +259,8 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
     std::filesystem::remove(again, ignored);
     std::filesystem::remove(directory, ignored);  // only if it is empty
   }
-  const bool has_files = result.verdict != RunVerdict::kPass && !is_known;
+  const bool has_files = result.verdict != RunVerdict::kPass && !is_known();
+  std::vector<FurtherFailure> further = save_further_failures(job, result, run.cluster());
   if (has_files) {
     const Status written = write_run_directory(directory.string(), file, result, run.cluster());
     if (!written) {
@@ -229,7 +273,8 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
                             .result = result,
                             .plant = job.plant,
                             .run = has_files ? job.run_directory() : std::string(),
-                            .replay = job.replay_command()});
+                            .replay = job.replay_command(),
+                            .further = std::move(further)});
 }
 
 }  // namespace plumbline::scenarios

@@ -18,6 +18,7 @@ struct SeedJob {
   std::string program = "plumbline";  // in the command that replays it
   bool check_determinism = false;
   // A failure with one of these identities gets only its line, and no second run and no files.
+  // An assertion with one of them stays among the seeds whose determinism is checked.
   std::set<std::string> known_failures = {};
 
   std::string run_directory() const;  // relative to `out`

@@ -6,6 +6,7 @@
 #include "checker/check.h"
 #include "checker/verdict/loss.h"
 #include "scenarios/cluster/moments.h"
+#include "scenarios/run/assertion_verdict.h"
 #include "scenarios/run/check_options.h"
 #include "scenarios/run/first_writes.h"
 #include "scenarios/run/identity.h"
@@ -31,7 +32,9 @@ void take(RunResult& result, RunVerdict verdict, const Violation& violation) {
 
 }  // namespace
 
-RunResult SimRun::judge() {
+RunResult SimRun::judge() { return judge_seeking(sought_failure_); }
+
+RunResult SimRun::judge_seeking(const std::string& identity) {
   RunResult result;
   tally(result);
   result.history = cluster_.recorder().history();
@@ -44,6 +47,7 @@ RunResult SimRun::judge() {
   result.checked = cluster_.check_history(options);
   decide(result);
   cluster_.revise_verdict(result);
+  judge_assertions(scenario_, identity, result);
   if (result.verdict == RunVerdict::kLiveness && result.nodes.empty())
     result.nodes = describe_nodes();
   return result;
@@ -55,6 +59,7 @@ void SimRun::tally(RunResult& result) const {
   result.events = simulation.events();
   result.ended = simulation.now();
   cluster_.add_to(result);
+  result.assertions = cluster_.asserted();
   cluster_.excuses().add_to(result);
   result.disk_damages = simulation.damages().size();
   result.unused_overrides = simulation.random().unused_overrides();

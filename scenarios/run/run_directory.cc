@@ -12,6 +12,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
+#include "scenarios/run/assertion_verdict.h"
 #include "scenarios/run/disk_files.h"
 #include "scenarios/run/fault_text.h"
 #include "scenarios/run/identity.h"
@@ -29,6 +30,7 @@ using Json = nlohmann::ordered_json;
 std::string signature_of(const RunResult& result) {
   if (result.verdict == RunVerdict::kPass) return {};
   const std::string verdict = std::string(name_of(result.verdict)) + "/";
+  if (result.property == kAssertionProperty) return verdict + result.property + " " + result.cause;
   if (result.verdict != RunVerdict::kLiveness) return verdict + result.property;
   return verdict + (result.stuck.empty() ? without_particulars(result.sentence) : result.stuck);
 }
@@ -121,6 +123,35 @@ void add_counts(Json& line, const RunResult& result) {
   if (!result.unused_overrides.empty()) line["unused_overrides"] = result.unused_overrides;
 }
 
+void add_verdict(Json& json, const Scenario& scenario, const RunResult& result) {
+  json["verdict"] = name_of(result.verdict);
+  json["property"] = result.property;
+  json["sentence"] = result.sentence;
+  json["signature"] = signature_of(result);
+  if (const std::string kind = kind_of_failure(result); !kind.empty())
+    json["identity"] = identity_of(scenario, kind);
+}
+
+void add_assertions(Json& json, const ResultLine& line) {
+  for (const AssertionResult& one : line.result.assertions) {
+    const char* const unless_failed = one.has_held      ? "held"
+                                      : one.was_reached ? "false"
+                                                        : "unreached";
+    json["assertions"].push_back({{"id", one.id},
+                                  {"kind", one.kind},
+                                  {"must_hit", one.must_hit},
+                                  {"location", one.location},
+                                  {"outcome", one.failure ? "failed" : unless_failed}});
+  }
+  for (const FurtherFailure& one : line.further) {
+    RunResult alone;
+    judge_by_assertion(one.failure, alone);
+    Json further = {{"run", one.run}, {"replay", one.replay}};
+    add_verdict(further, line.request.scenario, alone);
+    json["further_failures"].push_back(std::move(further));
+  }
+}
+
 // Readers take the number 1 for n1, which a program's first node is not.
 Json targets_json(const Fault& fault, const Scenario& scenario) {
   if (!scenario.program || family_of(fault.kind) == FaultFamily::kClient) return fault.nodes;
@@ -178,6 +209,8 @@ std::string verdict_json(const RunResult& result, const RunFile& run) {
         {{"kind", stall.kind}, {"node", stall.node.value}, {"text", stall.text}});
   }
   if (!result.cautions.empty()) verdict["notes"] = result.cautions;
+  for (const Violation& other : further_failures(result))
+    verdict["notes"].push_back("the run has another failure: " + other.sentence);
   if (!result.nodes.empty()) verdict["nodes"] = result.nodes;
   if (!result.last_output.empty())
     verdict["death"] = {{"node", result.failed_node}, {"message", result.last_output}};
@@ -266,17 +299,14 @@ RunFile run_file(const RunRequest& request, const std::string& plant) {
 std::string to_json(const ResultLine& line) {
   const RunResult& result = line.result;
   Json json = head(line.request, result.verdict, line.plant);
-  json["property"] = result.property;
-  json["sentence"] = result.sentence;
-  json["signature"] = signature_of(result);
-  if (const std::string kind = kind_of_failure(result); !kind.empty())
-    json["identity"] = identity_of(line.request.scenario, kind);
+  add_verdict(json, line.request.scenario, result);
   if (const std::string kind = former_kind_of_failure(result); !kind.empty())
     json["former_identity"] = identity_of(line.request.scenario, kind);
   if (!result.brief_stacks.empty()) json["stacks"] = result.brief_stacks;
   json["trace_hash"] = result.is_interrupted ? "" : hex16(result.trace_hash);
   json["events"] = result.events;
   add_counts(json, result);
+  add_assertions(json, line);
   if (!result.cautions.empty()) json["notes"] = result.cautions;
   if (!result.excuses.empty()) json["excuses"] = result.excuses;
   if (!result.skipped.empty()) json["skipped"] = result.skipped;

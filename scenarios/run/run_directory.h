@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "nodes/base/result.h"
 #include "scenarios/run/run_result.h"
@@ -11,6 +12,13 @@ namespace plumbline::scenarios {
 
 // What a run leaves in files; the contract is reports/FORMAT.md.
 
+// A failed assertion beside the verdict of its run. It may have a run directory of its own.
+struct FurtherFailure {
+  Violation failure;
+  std::string run = {};
+  std::string replay = {};
+};
+
 // One line of results.jsonl. `run` is the run directory relative to the output directory, empty
 // when none was kept.
 struct ResultLine {
@@ -19,6 +27,7 @@ struct ResultLine {
   std::string plant;
   std::string run;
   std::string replay;
+  std::vector<FurtherFailure> further = {};
 };
 std::string to_json(const ResultLine& line);
 // Only the members that say which run it is.

@@ -61,6 +61,17 @@ struct FirstWrites {
   std::uint64_t never = 0;  // writes were called since, and none succeeded
 };
 
+// What one run has shown about an assertion inside its programs.
+struct AssertionResult {
+  std::string id;
+  std::string kind;  // always, always-or-unreachable, sometimes, reachable, unreachable
+  bool must_hit = false;
+  std::string location = {};
+  bool was_reached = false;
+  bool has_held = false;                  // at least once
+  std::optional<Violation> failure = {};  // the first one
+};
+
 // The property of a run whose program needs something that the simulator lacks.
 inline constexpr const char* kUnsupportedProgram = "unsupported program";
 
@@ -113,6 +124,8 @@ struct RunResult {
   std::map<std::string, std::uint64_t> logs = {};    // a hash of all that each one got
   // What the run has not established, and what else a reader of the verdict should know.
   std::vector<std::string> cautions = {};
+  std::vector<AssertionResult> assertions = {};  // see assertion_verdict.h
+  bool passes_otherwise = false;                 // only assertions have failed
 };
 
 // Adds up what became of the operations and of the faults.

@@ -94,6 +94,8 @@ class SimCluster : public Cluster {
   virtual void revise_faults(RunResult& /*result*/) const {}
   // Has the last word, for failures that only the cluster sees.
   virtual void revise_verdict(RunResult& /*result*/) const {}
+  // Of the programs of the run, so far.
+  virtual std::vector<AssertionResult> asserted() const { return {}; }
   // Further files for the directory of the run, by their paths in it.
   virtual std::map<std::string, std::string> further_files() const { return {}; }
   // With crash points: the disk as the crash has left it, before any recovery.

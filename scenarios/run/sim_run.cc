@@ -109,6 +109,7 @@ sim::Options sim_options(const RunRequest& request) {
 
 SimRun::SimRun(const RunRequest& request)
     : scenario_(request.scenario),
+      sought_failure_(request.sought_failure),
       owned_cluster_(make_cluster(*request.system, scenario_, sim_options(request))),
       cluster_(*owned_cluster_),
       nemesis_(cluster_, scenario_.faults),

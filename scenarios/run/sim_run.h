@@ -37,6 +37,8 @@ struct RunRequest {
   std::vector<Future> futures;  // in the order of their times
   // Called by the constructor of the run, before the first node starts.
   std::function<void(SimRun&)> before_start = {};
+  // An identity. If the run has several failures, and this one among them, it becomes the verdict.
+  std::string sought_failure = {};
 };
 
 // One run of a drawn scenario in the simulator, from the first event to the verdict.
@@ -66,6 +68,8 @@ class SimRun {
 
   // REQUIRES: run() has come back.
   RunResult judge();
+  // The same, with another RunRequest::sought_failure.
+  RunResult judge_seeking(const std::string& identity);
   // Ends the run where it is, also within an event. Returns what has happened, without a verdict.
   RunResult break_off();
   // A few lines per node: role, term, log, what it waits for.
@@ -98,6 +102,7 @@ class SimRun {
   void decide(RunResult& result) const;
 
   Scenario scenario_;
+  std::string sought_failure_;
   std::unique_ptr<SimCluster> owned_cluster_;
   SimCluster& cluster_;
   Nemesis nemesis_;

@@ -13,6 +13,7 @@
 #include "real/harness/hosts/extra_logs.h"
 #include "real/harness/server/script_run.h"
 #include "real/harness/server/test_templates.h"
+#include "scenarios/assertions/tally.h"
 #include "scenarios/crash_points/call_log.h"
 #include "scenarios/crash_points/finding.h"
 #include "scenarios/programs/failures/inspectable.h"
@@ -127,6 +128,7 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   void add_to(scenarios::RunResult& result) const override;
   void revise_faults(scenarios::RunResult& result) const override;
   void revise_verdict(scenarios::RunResult& result) const override;
+  std::vector<scenarios::AssertionResult> asserted() const override { return tally_.results(); }
   std::map<std::string, std::string> further_files() const override;
 
  private:
@@ -213,6 +215,7 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
 
   const std::shared_ptr<const PreparedServer> server_;
   programs::Remarks remarks_;
+  assertions::Tally tally_{simulation()};
   std::shared_ptr<HostCommands> commands_;
   real::EventLoop idle_loop_;  // ScriptClients has to name one
   harness::ScriptClients script_clients_{idle_loop_};

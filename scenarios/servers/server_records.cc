@@ -9,14 +9,12 @@
 namespace plumbline::servers {
 
 void ServerCluster::take_record(NodeId host, std::string_view line) {
-  const assertions::Record record = assertions::parse_record(line);
+  const assertions::Record record = tally_.take(host, line);
   if (std::holds_alternative<assertions::SetupComplete>(record) && has_test_commands())
     script_clients_.tests->note_setup_complete();
   // The nemesis may kill or start this host, which must not happen in its own event.
   if (const auto* const request = std::get_if<assertions::StopFaults>(&record))
     at(now(), [this, time = request->duration] { run_->stop_faults(time); });
-  if (const auto* const malformed = std::get_if<assertions::Malformed>(&record))
-    remarks_.add(simulation().name(host), "a record is malformed: " + malformed->problem);
 }
 
 }  // namespace plumbline::servers

@@ -94,6 +94,7 @@ void ServerCluster::judge(RunResult& result) const {
 void ServerCluster::revise_verdict(RunResult& result) const {
   judge(result);
   remarks_.add_to(result);
+  tally_.add_doubts(result);
 }
 
 std::map<std::string, std::uint64_t> ServerCluster::inputs() const {

@@ -1,0 +1,118 @@
+#include "scenarios/assertions/tally.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "nodes/base/hash.h"
+#include "nodes/base/marks.h"
+#include "nodes/fiber/fiber.h"
+#include "reports/text.h"
+#include "scenarios/run/assertion_verdict.h"
+
+namespace plumbline::assertions {
+namespace {
+
+// The last number of each is the hash of the whole line.
+constexpr trace::Kind kHolds{"assertion.holds", "{a:name} meets the assertion \"{b:name}\""};
+constexpr trace::Kind kMisses{"assertion.false", "{a:name} does not meet \"{b:name}\" this time"};
+constexpr trace::Kind kFails{"assertion.fails", "{a:name} fails the assertion \"{b:name}\""};
+constexpr trace::Kind kEvent{"record.event", "{a:name} reports {b:name}"};
+
+constexpr std::size_t kAssertionsMax = 10'000;
+constexpr std::size_t kDoubtsMax = 5;
+constexpr std::size_t kShownLettersMax = 200;
+
+const char* kind_of(const Assertion& assertion) {
+  using enum Assertion::Type;
+  if (assertion.type == kSometimes) return "sometimes";
+  if (assertion.type == kAlways) return assertion.must_hit ? "always" : "always-or-unreachable";
+  return assertion.must_hit ? "reachable" : "unreachable";
+}
+
+std::string sentence_of(const std::string& host, const Assertion& assertion, TrueTime at) {
+  const bool is_false = assertion.type == Assertion::Type::kAlways;
+  return reports::plain('"' + assertion.id +
+                        (is_false ? "\" is false on " : "\" must be unreachable, but ") + host +
+                        (is_false ? "" : " reached it") + " at " + scenarios::seconds_text(at) +
+                        (assertion.location.empty() ? "" : " (" + assertion.location + ")") +
+                        (assertion.details.empty() ? "" : "; details: " + assertion.details));
+}
+
+std::string name_of_event(const Record& record) {
+  if (const auto* const event = std::get_if<OtherEvent>(&record)) return event->name;
+  if (std::holds_alternative<SetupComplete>(record)) return "that its setup is complete";
+  return std::holds_alternative<StopFaults>(record) ? "that faults must stop"
+                                                    : "a malformed record";
+}
+
+}  // namespace
+
+Record Tally::take(NodeId host, std::string_view line) {
+  Record record = parse_record(line);
+  const std::string name = simulation_.name(host);
+  if (const auto* const assertion = std::get_if<Assertion>(&record)) {
+    count(name, *assertion, hash_bytes(line));
+    return record;
+  }
+  sim::TraceRecorder& trace = simulation_.trace();
+  simulation_.tell(kEvent, trace.name(name), trace.name(name_of_event(record)), hash_bytes(line));
+  if (const auto* const malformed = std::get_if<Malformed>(&record)) {
+    note_doubt(name + " wrote a malformed record: " + malformed->problem +
+                   "; the line is: " + reports::plain(reports::shortened(line, kShownLettersMax)),
+               line.find("antithesis_assert") != std::string_view::npos);
+  }
+  return record;
+}
+
+void Tally::count(const std::string& host, const Assertion& assertion, std::uint64_t hash) {
+  const std::pair<std::string, std::string> key(assertion.id, kind_of(assertion));
+  if (!places_.contains(key)) {
+    if (places_.size() == kAssertionsMax) {
+      return note_doubt(R"(the run has more than 10,000 assertions; move the values from their )"
+                        R"("id" to their "details")",
+                        assertion.fails());
+    }
+    places_[key] = results_.size();
+    results_.push_back({key.first, key.second, assertion.must_hit, assertion.location});
+  }
+  if (!assertion.is_hit) return;  // each start of a program repeats its whole catalog
+  scenarios::AssertionResult& result = results_[places_.at(key)];
+  const bool holds = !assertion.fails() &&
+                     (assertion.condition || assertion.type == Assertion::Type::kReachability);
+  result.was_reached = true;
+  result.has_held = result.has_held || holds;
+  if (assertion.fails() && !result.failure) {
+    result.failure = {.property = scenarios::kAssertionProperty,
+                      .sentence = sentence_of(host, assertion, simulation_.now()),
+                      .at = simulation_.now(),
+                      .event = simulation_.events(),
+                      .cause = assertion.id};
+  }
+  sim::TraceRecorder& trace = simulation_.trace();
+  const trace::Kind& unless_it_holds = assertion.fails() ? kFails : kMisses;
+  simulation_.tell(holds ? kHolds : unless_it_holds, trace.name(host), trace.name(assertion.id),
+                   hash);
+  if (holds) marks::may_stall(Yield::never(), assertion.id);  // a fault may wait for it
+}
+
+void Tally::note_doubt(const std::string& text, bool may_hide_failure) {
+  if (may_hide_failure && hidden_failure_.empty()) hidden_failure_ = text;
+  if (doubts_.size() < kDoubtsMax && std::ranges::count(doubts_, text) == 0)
+    doubts_.push_back(text);
+}
+
+void Tally::add_doubts(scenarios::RunResult& result) const {
+  result.cautions.insert(result.cautions.end(), doubts_.begin(), doubts_.end());
+  if (hidden_failure_.empty() || result.verdict != scenarios::RunVerdict::kPass) return;
+  result.verdict = scenarios::RunVerdict::kIndeterminate;
+  result.property = "malformed-record";
+  result.sentence = hidden_failure_;
+}
+
+std::string Tally::lines() const {
+  std::string text;
+  for (const std::string& doubt : doubts_) text += "\nnote: " + doubt;
+  return text;
+}
+
+}  // namespace plumbline::assertions

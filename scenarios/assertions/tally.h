@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "scenarios/assertions/record.h"
+#include "scenarios/run/run_result.h"
+#include "sim/world.h"
+
+namespace plumbline::assertions {
+
+// What the programs of one run have asserted. A failed assertion does not end the run.
+class Tally {
+ public:
+  explicit Tally(sim::Simulation& simulation) : simulation_(simulation) {}
+
+  // Adds the line to the trace, and returns it parsed. REQUIRES: this is an event of the host.
+  Record take(NodeId host, std::string_view line);
+
+  // In the order of their first records.
+  const std::vector<scenarios::AssertionResult>& results() const { return results_; }
+  // Names the malformed lines. If one was meant as an assertion, the run is no pass.
+  void add_doubts(scenarios::RunResult& result) const;
+  // For the end of an error: each malformed line, with a line end before it.
+  std::string lines() const;
+
+ private:
+  void count(const std::string& host, const Assertion& assertion, std::uint64_t hash);
+  void note_doubt(const std::string& text, bool may_hide_failure);
+
+  sim::Simulation& simulation_;
+  std::vector<scenarios::AssertionResult> results_;
+  std::map<std::pair<std::string, std::string>, std::size_t> places_;  // by id and kind
+  std::vector<std::string> doubts_;
+  std::string hidden_failure_;  // the first doubt that may hide one
+};
+
+}  // namespace plumbline::assertions

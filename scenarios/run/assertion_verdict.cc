@@ -1,0 +1,63 @@
+#include "scenarios/run/assertion_verdict.h"
+
+#include <algorithm>
+#include <set>
+
+#include "scenarios/run/identity.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+std::string kind_of_assertion(const Violation& failure) {
+  return kind_of_failure(
+      {.verdict = RunVerdict::kViolation, .property = failure.property, .cause = failure.cause});
+}
+
+}  // namespace
+
+std::string identity_of_assertion(const Scenario& scenario, const Violation& failure) {
+  return identity_of(scenario, kind_of_assertion(failure));
+}
+
+std::vector<Violation> further_failures(const RunResult& result) {
+  if (result.verdict == RunVerdict::kNondeterminism) return {};
+  std::vector<Violation> failures;
+  std::set<std::string> kinds = {kind_of_failure(result)};
+  for (const AssertionResult& one : result.assertions) {
+    if (one.failure && kinds.insert(kind_of_assertion(*one.failure)).second)
+      failures.push_back(*one.failure);
+  }
+  std::ranges::stable_sort(failures, {}, &Violation::event);
+  return failures;
+}
+
+void judge_by_assertion(const Violation& failure, RunResult& result) {
+  if (result.property != kAssertionProperty) {
+    result.passes_otherwise = result.verdict == RunVerdict::kPass;
+    if (result.verdict != RunVerdict::kPass && result.verdict != RunVerdict::kIndeterminate)
+      result.cautions.push_back("the run has another failure: " + result.sentence);
+  }
+  result.verdict = RunVerdict::kViolation;
+  result.property = failure.property;
+  result.sentence = failure.sentence;
+  result.cause = failure.cause;
+  result.at = failure.at;
+  result.at_event = failure.event;
+  result.stalls.clear();
+  for (std::string* text : {&result.stuck, &result.nodes, &result.failed_node, &result.last_output,
+                            &result.stacks, &result.brief_stacks, &result.former_property})
+    text->clear();
+}
+
+void judge_assertions(const Scenario& scenario, const std::string& sought, RunResult& result) {
+  const std::vector<Violation> failures = further_failures(result);
+  for (const Violation& failure : failures) {
+    if (identity_of_assertion(scenario, failure) == sought)
+      return judge_by_assertion(failure, result);
+  }
+  if (!failures.empty() &&
+      (result.verdict == RunVerdict::kPass || result.verdict == RunVerdict::kIndeterminate))
+    judge_by_assertion(failures.front(), result);
+}
+
+}  // namespace plumbline::scenarios

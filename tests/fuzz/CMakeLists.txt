@@ -31,6 +31,7 @@ plumbline_fuzzer(maelstrom SOURCES maelstrom.cc DEPS checker_formats plumbline_c
 if(TARGET network_http2)
   plumbline_fuzzer(printed_stacks SOURCES printed_stacks.cc DEPS sim_frames)
   plumbline_fuzzer(go_table SOURCES go_table.cc ../../sim/symbols/go_table.cc DEPS sim_frames)
+  plumbline_fuzzer(instructions SOURCES instructions.cc ../../sim/symbols/instructions.cc)
   plumbline_fuzzer(http1 SOURCES http1.cc DEPS network_http1)
   # The codecs are compiled again: as DEPS, nodes_base would slow down every other program.
   set(codecs base64.cc hex.cc percent.cc plain_json.cc quote_json.cc typed_text.cc utf8.cc

@@ -139,10 +139,11 @@ bool answer_processor_query(Thread& thread) {
   return true;
 }
 
-// Kernels differ in which anonymous neighbours they join, and in whether they have [vsyscall].
+// Kernels differ in which anonymous neighbours they join or call [heap], and in [vsyscall].
 std::string maps_text(const Thread& thread) {
   std::vector<Mapping> shown;
-  for (const Mapping& next : read_mappings(thread.tid())) {
+  for (Mapping& next : read_mappings(thread.tid())) {
+    if (next.name == "[heap]") next.name.clear();
     if (!shown.empty() && shown.back().name.empty() && next.name.empty() &&
         shown.back().end == next.start && shown.back().rights == next.rights) {
       shown.back().end = next.end;
@@ -150,8 +151,11 @@ std::string maps_text(const Thread& thread) {
       shown.push_back(next);
     }
   }
+  const std::vector<std::string> fields = stat_fields_of(thread.tid());
+  const Word heap = fields.size() >= 47 ? std::stoull(fields[47 - 1]) : 0;
   std::string text;
-  for (const Mapping& one : shown) {
+  for (Mapping& one : shown) {
+    if (one.name.empty() && one.start <= heap && heap < one.end) one.name = "[heap]";
     const std::string numbers = fmt::format(
         "{:08x}-{:08x} {} {:08x} {} {} ", one.start, one.end, one.rights, one.offset,
         one.has_file() ? "08:01" : "00:00", one.has_file() ? hash_name(one.name) >> 33 : 0);

@@ -115,7 +115,8 @@ void show_space(Mirror& mirror, Thread& thread, const Call& call, const PathArgu
   if (thread.attempt(call) != 0) return;
   const bool is_disk = mirror.is_on_disk(find_file(mirror.program, thread, call, where));
   auto space = thread.load<struct statfs>(call.args[1]);
-  if (is_disk) space.f_type = EXT4_SUPER_MAGIC;
+  const bool is_in_memory = space.f_type == TMPFS_MAGIC || space.f_blocks == 0;
+  if (is_disk || !is_in_memory) space.f_type = EXT4_SUPER_MAGIC;
   space.f_bsize = space.f_frsize = kBlockBytes;
   space.f_blocks = (is_disk ? mirror.space.capacity : kOtherBytes) / kBlockBytes;
   space.f_bfree = space.f_bavail = (is_disk ? mirror.free_bytes() : kOtherBytes / 2) / kBlockBytes;

@@ -148,6 +148,10 @@ class OnNode(Supervised):
 
 
 class OnHost(OnNode):
+    def test_the_files_of_the_machine_are_on_ext4(self):
+        self.assertEqual(self.run_shell("stat -fc %t /usr /proc; lscpu | grep -c '^CPU(s): *1$'"),
+                         ["ef53", "9fa0", "1"])
+
     def run_shell(self, script, under=()):
         command = f"1:cd {self.folder}; {script}"
         run = subprocess.run([*under, given.on_hosts, command], text=True,

@@ -229,11 +229,19 @@ def redis_recipe() -> Recipe:
 def app_recipe() -> Recipe:
     return Recipe(
         packages=[*TOOLS, "python3", "python3-psycopg2", "python3-redis"],
-        config={"Cmd": ["python3"], "WorkingDir": "/app"},
-        files={"app": HERE / "app", "opt/antithesis/test/v1": HERE / "tests"})
+        config={"Cmd": ["python3", "app.py"], "WorkingDir": "/app"},
+        files={"app": HERE / "app"})
 
 
-RECIPES = {"postgres": postgres_recipe, "redis": redis_recipe, "app": app_recipe}
+def tests_recipe() -> Recipe:
+    return Recipe(
+        packages=[*TOOLS, "python3"],
+        config={"Cmd": ["sleep", "infinity"]},
+        files={"opt/antithesis/test/v1": HERE / "tests"})
+
+
+RECIPES = {"payments-db": postgres_recipe, "payments-cache": redis_recipe,
+           "payments-app": app_recipe, "payments-tests": tests_recipe}
 
 
 def main() -> None:

@@ -122,7 +122,8 @@ std::string describe_tested(const scenarios::RunResult& result, const ScriptObse
     if (tally.struck > 0)
       add_to_list(faults, name_of(kind) + (" (" + std::to_string(tally.struck) + ")"));
   }
-  std::string text = script.node_count() > 1 ? failovers_text(script) + ", " : "";
+  const bool may_fail_over = script.file().services().empty() || script.file().knows_leader();
+  std::string text = script.node_count() > 1 && may_fail_over ? failovers_text(script) + ", " : "";
   text += checker::count_text(script.restarts(), "restart");
   text += faults.empty() ? ", no faults" : "; faults: " + faults;
   if (!evidence.empty()) text += "; they caused " + evidence;

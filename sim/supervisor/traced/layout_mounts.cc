@@ -102,6 +102,14 @@ void copy_from_image(const DiskRoots& roots, const fs::path& from, const fs::pat
   add_record(copy) = {.user = facts->user, .group = facts->group, .modified = facts->modified_ns};
 }
 
+// A volume has the files of the image, also where another mount hides them.
+void begin_with_image(const DiskRoot& image, const std::string& target, DiskRoot& volume) {
+  const auto listed = image.table->find(target);
+  if (listed == image.table->end() || !S_ISDIR(listed->second.mode)) return;
+  volume.lower = Descriptor(::openat(image.lower.get(), target.c_str() + 1, O_PATH | O_CLOEXEC));
+  volume.table = image.table;
+}
+
 void check_mount(const HostMount& mount, const Descriptor& source) {
   const std::string target = (fs::path(mount.target) / "").lexically_normal();
   const auto refuse = [&](const std::string& text) {
@@ -190,6 +198,8 @@ void LayoutMounts::mount_one(Opened& one, DiskRoots& roots) {
     bind_at(one.mount.is_read_only ? source : copy, target);
   } else {
     root.lower = std::move(one.source);
+    if (one.mount.kind == HostMount::Kind::kOwn && host_.has_image())
+      begin_with_image(roots.all.at("/"), target, root);
     require_of_machine(mount_overlay(target, root, next_layers()),
                        "mount " + one.mount.source + ", which must have no mounts in it");
   }

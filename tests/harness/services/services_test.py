@@ -69,7 +69,7 @@ class Scripts(WithImage):
         self.write("server.sh", 'NODE_NAMES="a b c" SPARED_NODES="a c"\n'
                    f'start() {{ [ $NODE_NAME = b ] || [ $NODE_RESTARTS = 0 ]; {STAYS}; }}\n')
         self.plumbline("sim", "--server=server.sh", "--seeds=4", "--jobs=1", "--time=3",
-                       "--faults=kill,power-loss-all")
+                       "--faults=kill,kill-all")
         self.assertRegex(self.result()["sentence"], r"[1-9]\d* restarts")
 
     def test_a_node_has_its_image_and_the_folder_of_the_script(self):

@@ -196,7 +196,10 @@ void FollowUp::add_results(reports::SuiteSummary& summary) const {
     if (run->scenario.has_server() && !run->scenario.has_crash_points()) {
       const auto trace =
           reports::read_trace(folder / (is_explained(folder) ? "shrunk" : "") / "trace.bin");
-      if (trace) cluster.stacks += reports::lost_writes_text(trace.value());
+      const std::string losses = trace ? reports::lost_writes_text(trace.value()) : "";
+      if (!losses.empty() && !is_explained(folder))
+        cluster.stacks += "These losses need not be the cause; shrinking leaves those that are.\n";
+      cluster.stacks += losses;
     }
     run->replay.clear();
     for (reports::TrackedFailure& failure : summary.tracked) {

@@ -8,6 +8,7 @@
 
 #include "checker/history/whole_file.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/typed_text.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -85,6 +86,8 @@ Result<Json> parse_json(std::string_view text, std::string_view origin) {
   const auto refuse = [&](const std::string& why) {
     return Error{Errc::kInvalid, std::string(origin) + ": " + why};
   };
+  if (const auto first = split_typed_lines(text.substr(0, 2)); !first)
+    return refuse(first.error().detail);
   KeyWatch watch;
   try {
     Json json = parse_json_or_throw<Json>(text, std::ref(watch));

@@ -46,8 +46,10 @@ TEST(ServiceFaults, HitAnyExposedServicesAndSometimesLast) {
   EXPECT_LT(long_outages, 100);
 }
 
-TEST(ServiceFaults, AreNoneIfAllAreSpared) {
-  EXPECT_TRUE(draw_for_four_services({1, 2, 3, 4}, 1).faults.empty());
+TEST(ServiceFaults, AreOnlyThoseOfTheNetworkIfAllAreSpared) {
+  const std::vector<Fault> faults = draw_for_four_services({1, 2, 3, 4}, 1).faults;
+  ASSERT_FALSE(faults.empty());
+  for (const Fault& fault : faults) EXPECT_EQ(fault.kind, FaultKind::kPartition);
 }
 
 }  // namespace

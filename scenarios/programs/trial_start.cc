@@ -58,10 +58,9 @@ Status await_first_message(Child& child, const scenarios::Scenario& scenario,
 }
 
 Status check_machine(const scenarios::ProgramSpec& program) {
-  const std::string lacks = lacks_of_machine(program);
-  if (lacks.empty()) return {};
+  if (program.lockstep) return {};
   for (const MachineNeed& need : probe_machine()) {
-    if (need.is_essential && !need.is_met) return Error{Errc::kInvalid, lacks};
+    if (need.is_essential && !need.is_met) return Error{Errc::kInvalid, lacks_of_machine(program)};
   }
   note_lacks_of_machine(program);
   return {};
@@ -93,24 +92,29 @@ Trial start_once(const scenarios::Scenario& scenario) {
   return trial;
 }
 
-}  // namespace
-
-std::string lacks_of_machine(const scenarios::ProgramSpec& program) {
-  if (program.lockstep) return {};
+std::string unmet_needs(bool are_for_other_machines) {
   std::string text;
   for (const MachineNeed& need : probe_machine()) {
-    if (need.is_met) continue;
+    if (need.is_met || need.is_for_other_machines != are_for_other_machines) continue;
     text += (text.empty() ? "this machine lacks " : ". It also lacks ") + need.name + "; " +
             need.remedy;
   }
   return text;
 }
 
+}  // namespace
+
+std::string lacks_of_machine(const scenarios::ProgramSpec& program) {
+  return program.lockstep ? "" : unmet_needs(/*are_for_other_machines=*/false);
+}
+
 void note_lacks_of_machine(const scenarios::ProgramSpec& program) {
   static bool has_noted = false;
-  const std::string lacks = lacks_of_machine(program);
-  if (!lacks.empty() && !std::exchange(has_noted, true))
+  if (program.lockstep || std::exchange(has_noted, true)) return;
+  if (const std::string lacks = lacks_of_machine(program); !lacks.empty())
     std::fprintf(stderr, "note: some programs do not repeat here, because %s\n", lacks.c_str());
+  if (const std::string lacks = unmet_needs(/*are_for_other_machines=*/true); !lacks.empty())
+    std::fprintf(stderr, "note: runs may differ on other machines, because %s\n", lacks.c_str());
 }
 
 Trial try_node(scenarios::Scenario scenario, scenarios::ProgramSpec& program) {

@@ -18,7 +18,8 @@ Result<std::string> try_program(const scenarios::Scenario& scenario);
 
 // A sentence about what this machine lacks to supervise the program, with the remedy; or empty.
 std::string lacks_of_machine(const scenarios::ProgramSpec& program);
-// Prints that sentence, at most once in a process.
+// Prints that sentence, and what makes runs differ from those of other machines, at most once in a
+// process.
 void note_lacks_of_machine(const scenarios::ProgramSpec& program);
 
 }  // namespace plumbline::programs

@@ -53,17 +53,17 @@ bool can_trap_cpuid() { return ::syscall(SYS_arch_prctl, ARCH_SET_CPUID, 0) == 0
 
 std::vector<MachineNeed> try_needs() {
   const std::vector<std::string>& missing = fixed_processor().missing_features();
-  return {
-      {"ptrace and seccomp",
-       "start the container with --cap-add SYS_PTRACE --security-opt seccomp=unconfined, set "
-       "kernel.yama.ptrace_scope to 0 or 1, or use a node with --lockstep",
-       works_in_child(can_trace), true},
-      {kFixedAddresses, "start the container with --security-opt seccomp=unconfined",
-       works_in_child(can_fix_addresses)},
-      {fmt::format("a processor with {}", missing.empty()
-                                              ? "x86-64-v3 and AES"
-                                              : fmt::to_string(fmt::join(missing, ", "))),
-       "for runs that repeat elsewhere, use one with x86-64-v3, AES and XSAVEC", missing.empty()}};
+  return {{"ptrace and seccomp",
+           "start the container with --cap-add SYS_PTRACE --security-opt seccomp=unconfined, set "
+           "kernel.yama.ptrace_scope to 0 or 1, or use a node with --lockstep",
+           works_in_child(can_trace), true},
+          {kFixedAddresses, "start the container with --security-opt seccomp=unconfined",
+           works_in_child(can_fix_addresses)},
+          {fmt::format("a processor with {}", missing.empty()
+                                                  ? "x86-64-v3 and AES"
+                                                  : fmt::to_string(fmt::join(missing, ", "))),
+           "use one with x86-64-v3, AES and XSAVEC", missing.empty(), false, "sim --bin",
+           /*is_for_other_machines=*/true}};
 }
 
 bool has_cpuid_trap() { return works_in_child(can_trap_cpuid); }

@@ -13,8 +13,9 @@ struct MachineNeed {
   std::string name;
   std::string remedy;
   bool is_met = false;
-  bool is_essential = false;          // otherwise programs run without it, but some do not repeat
-  std::string command = "sim --bin";  // the simplest that has this need
+  bool is_essential = false;           // otherwise programs run without it, but some do not repeat
+  std::string command = "sim --bin";   // the simplest that has this need
+  bool is_for_other_machines = false;  // programs repeat without it, but only on such a machine
 };
 
 // Tries each need in a child process, at the first call.

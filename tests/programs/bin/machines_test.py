@@ -73,6 +73,7 @@ class Restrictions(Case):
         for line in ("doctor --server", SIM):
             told = self.plumbline(line, under=under)
             self.assertEqual(told.count("lacks a processor with avx2"), 1)
+            self.assertNotIn("do not repeat here", told)
 
 
 class Workflows(Case):

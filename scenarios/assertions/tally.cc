@@ -51,7 +51,8 @@ Record Tally::take(NodeId host, std::string_view line) {
   Record record = parse_record(line);
   const std::string name = simulation_.name(host);
   if (const auto* const assertion = std::get_if<Assertion>(&record)) {
-    count(name, *assertion, hash_bytes(line));
+    if (count(name, *assertion, hash_bytes(line)))
+      marks::may_stall(Yield::never(), assertion->id);  // a fault may wait for it
     return record;
   }
   sim::TraceRecorder& trace = simulation_.trace();
@@ -64,18 +65,19 @@ Record Tally::take(NodeId host, std::string_view line) {
   return record;
 }
 
-void Tally::count(const std::string& host, const Assertion& assertion, std::uint64_t hash) {
+bool Tally::count(const std::string& host, const Assertion& assertion, std::uint64_t hash) {
   const std::pair<std::string, std::string> key(assertion.id, kind_of(assertion));
   if (!places_.contains(key)) {
     if (places_.size() == kAssertionsMax) {
-      return note_doubt(R"(the run has more than 10,000 assertions; move the values from their )"
-                        R"("id" to their "details")",
-                        assertion.fails());
+      note_doubt(R"(the run has more than 10,000 assertions; move the values from their )"
+                 R"("id" to their "details")",
+                 assertion.fails());
+      return false;
     }
     places_[key] = results_.size();
     results_.push_back({key.first, key.second, assertion.must_hit, assertion.location});
   }
-  if (!assertion.is_hit) return;  // each start of a program repeats its whole catalog
+  if (!assertion.is_hit) return false;  // each start of a program repeats its whole catalog
   scenarios::AssertionResult& result = results_[places_.at(key)];
   const bool holds = !assertion.fails() &&
                      (assertion.condition || assertion.type == Assertion::Type::kReachability);
@@ -92,7 +94,7 @@ void Tally::count(const std::string& host, const Assertion& assertion, std::uint
   const trace::Kind& unless_it_holds = assertion.fails() ? kFails : kMisses;
   simulation_.tell(holds ? kHolds : unless_it_holds, trace.name(host), trace.name(assertion.id),
                    hash);
-  if (holds) marks::may_stall(Yield::never(), assertion.id);  // a fault may wait for it
+  return holds;
 }
 
 void Tally::note_doubt(const std::string& text, bool may_hide_failure) {

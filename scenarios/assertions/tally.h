@@ -21,6 +21,8 @@ class Tally {
 
   // Adds the line to the trace, and returns it parsed. REQUIRES: this is an event of the host.
   Record take(NodeId host, std::string_view line);
+  // Also for what the run itself asserts. `hash` goes to the trace. Returns whether it has held.
+  bool count(const std::string& host, const Assertion& assertion, std::uint64_t hash = 0);
 
   // In the order of their first records.
   const std::vector<scenarios::AssertionResult>& results() const { return results_; }
@@ -30,7 +32,6 @@ class Tally {
   std::string lines() const;
 
  private:
-  void count(const std::string& host, const Assertion& assertion, std::uint64_t hash);
   void note_doubt(const std::string& text, bool may_hide_failure);
 
   sim::Simulation& simulation_;

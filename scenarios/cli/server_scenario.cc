@@ -34,7 +34,6 @@ constexpr std::int64_t kOperationsMax = 900'000;
 std::vector<std::string_view> workload_names() {
   std::vector<std::string_view> names;
   for (const scenarios::GeneratorInfo& one : scenarios::generators()) names.emplace_back(one.name);
-  names.emplace_back(scenarios::kCommandsWorkload);
   return names;
 }
 
@@ -214,8 +213,10 @@ Result<Scenario> ServerRun::draw(const harness::ServerFile& file, std::int64_t s
 Result<ServerRun::Plan> ServerRun::plan(const harness::ServerFile& file,
                                         std::int64_t seconds) const {
   if (generator_for(workload) == nullptr && workload != scenarios::kCommandsWorkload) {
+    std::vector<std::string_view> known = workload_names();
+    known.emplace_back(scenarios::kCommandsWorkload);
     return Error{Errc::kInvalid,
-                 "--workload: " + checker::unknown_name("workload", workload, workload_names())};
+                 "--workload: " + checker::unknown_name("workload", workload, known)};
   }
   const harness::Declarations& declared = file.declared();
   const std::int64_t ms = (seconds == 0 ? kDefaultSeconds : seconds) * 1000;

@@ -131,7 +131,6 @@ constexpr Property kProperties[] = {
     {"own-check", "", "the function check of a server's script prints no finding"},
     {"crash-consistency", "", "the check of plumbline crash passes after each loss of power"},
     {"error-handling", "", "the check of plumbline crash passes after each failed write or sync"},
-    {"command-succeeds", "", "each test command that nothing has killed exits with status 0"},
     {"assertion", "", "no assertion inside the programs fails; the identity ends with its id"},
     {"malformed-record", "", "each assertion that a program writes is one valid line of JSON"},
     {"log-pattern", "", "no line in the logs of a server matches the script's FAIL_ON_LOG"},

@@ -158,6 +158,7 @@ harness::Declarations declarations_of(const std::vector<Entry>& entries) {
   for (const Entry& entry : entries) {
     const harness::Container& container = *entry.service.container;
     if (entry.is_spared || container.is_job) declared.spared.push_back(entry.service.name);
+    if (entry.is_exposed) declared.exposed.push_back(entry.service.name);
     if (container.health_check.empty()) continue;
     const images::HealthCheck& check = entry.health_check;
     const Duration patience =

@@ -255,8 +255,8 @@ class ProjectReader {
       if (name != "plumbline.spared")
         refuse_value(name, "is unknown; there is only plumbline.spared");
       entry.is_spared = text == "true" || text == "yes";
-      if (!entry.is_spared && text != "false" && text != "no")
-        refuse_value(one, "is neither true nor false");
+      entry.is_exposed = text == "false" || text == "no";
+      if (!entry.is_spared && !entry.is_exposed) refuse_value(one, "is neither true nor false");
     }
   }
 

@@ -26,6 +26,7 @@ struct Entry {
   Duration start_interval = {};
   std::string stop_signal = {};
   bool is_spared = false;
+  bool is_exposed = false;  // to faults, even with test commands
 };
 
 // Whether the text is an object of JSON with services. A scenario has none.

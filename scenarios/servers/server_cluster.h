@@ -202,6 +202,7 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   void take_record(NodeId host, std::string_view line);
 
   std::vector<harness::CommandFolder> command_folders() const;
+  void declare_commands(const harness::TestTemplates& templates);
   void prepare_commands();
 
   void begin_run();

@@ -34,10 +34,21 @@ std::vector<harness::CommandFolder> ServerCluster::command_folders() const {
   return folders;
 }
 
+// A few seeds cannot run each command, so one that never runs is only listed.
+void ServerCluster::declare_commands(const harness::TestTemplates& templates) {
+  for (const auto& [name, commands] : templates.by_name) {
+    for (const harness::TestCommand& one : commands)
+      tally_.count(
+          "", {.id = harness::assertion_of_command(name, one), .must_hit = false, .is_hit = false});
+  }
+}
+
 void ServerCluster::prepare_commands() {
   const auto find = [this] {
     const sim::OutsideScope outside;
-    return harness::find_templates(command_folders());
+    Result<harness::TestTemplates> found = harness::find_templates(command_folders());
+    if (found) declare_commands(*found);
+    return found;
   };
   const auto program_of = [this](const harness::TestCommand& command) {
     if (command.host) return file().program_on(server_->addresses, *command.host, {command.path});
@@ -50,9 +61,14 @@ void ServerCluster::prepare_commands() {
     if (!simulation().is_up(node)) return std::nullopt;
     return simulation().incarnation(node).value;
   };
+  const auto judge = [this](const std::string& id, const harness::TestCommand& command,
+                            const std::string& problem) {
+    tally_.count(command.host ? simulation().name(*command.host) : "the clients' host",
+                 {.id = id, .must_hit = false, .condition = problem.empty(), .details = problem});
+  };
   script_clients_.tests = std::make_shared<harness::CommandRun>(
-      harness::CommandWorld{scenario(), recorder(), random(), *commands_, find, program_of, life_of,
-                            server_->reports_setup});
+      harness::CommandWorld{scenario(), recorder(), random(), fault_periods(), *commands_, find,
+                            program_of, life_of, judge, server_->reports_setup});
 }
 
 void ServerCluster::describe_commands(PreparedServer& server) const {

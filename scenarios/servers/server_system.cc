@@ -20,6 +20,7 @@
 #include "scenarios/servers/service_hosts.h"
 #include "scenarios/servers/variables.h"
 #include "scenarios/workload/generated_client.h"
+#include "scenarios/workload/timetable.h"
 
 namespace plumbline::servers {
 namespace {
@@ -62,8 +63,10 @@ std::string problem_of_server(const Scenario& scenario) {
 }
 
 void spare_hosts_with_commands(const PreparedServer& server, scenarios::ServerSpec& spec) {
-  if (server.file.declared().spares_none) return;
+  const harness::Declarations& declared = server.file.declared();
   for (const NodeId node : server.hosts_with_commands) {
+    if (declared.spares_none || std::ranges::count(declared.exposed, server.file.name_of(node)) > 0)
+      continue;
     if (std::ranges::count(spec.spared, node.value) == 0) spec.spared.push_back(node.value);
   }
 }
@@ -262,7 +265,9 @@ System script_system() {
   System system = harness::server_system({}, "");
   system.description = "an unchanged server with a script and a client of its own: sim --server";
   system.workloads.push_back({harness::kOwnWorkload, "", {}});
-  for (scenarios::Workload& workload : system.workloads) workload.description = "see any-server.md";
+  for (scenarios::Workload& workload : system.workloads)
+    workload.description = workload.name == scenarios::kCommandsWorkload ? "see test-commands.md"
+                                                                         : "see any-server.md";
   return with_servers(std::move(system));
 }
 

@@ -13,7 +13,19 @@ namespace {
 
 std::string whole_seconds(Duration time) { return std::to_string(time.ns / seconds(1).ns) + " s"; }
 
+bool is_outage(const scenarios::FaultPeriod& period) {
+  return period.fault.kind != scenarios::FaultKind::kPreempt;
+}
+
+std::string in_template(const std::string& template_name, const TestCommand& command) {
+  return template_name.empty() ? command.name : template_name + "/" + command.name;
+}
+
 }  // namespace
+
+std::string assertion_of_command(const std::string& template_name, const TestCommand& command) {
+  return in_template(template_name, command) + " exits with status 0";
+}
 
 // ---- the start ----
 
@@ -51,18 +63,25 @@ Status CommandRun::begin() {
   return {};
 }
 
-Result<bool> CommandRun::follow_first(Duration limit) {
+// In a seed, the failed assertion of the command takes the place of the indeterminate verdict.
+std::optional<programs::Failure> CommandRun::follow_first(Duration limit) {
+  using enum scenarios::RunVerdict;
   collect();
-  if (!schedule_->first()) return true;
-  const checker::Operation& first = operation_of(started_.front());
-  if (first.outcome == checker::Outcome::kOk) return true;
-  if (!running_.empty() && now() < TrueTime{first.invoked_at} + limit) return false;
-  const std::string problem = running_.empty()
-                                  ? " has failed with " + std::string(first.note().view())
-                                  : " has not ended within " + whole_seconds(limit) +
-                                        "; if it needs longer, raise START_WITHIN";
-  return Error{Errc::kInvalid, describe(started_.front()) + problem +
-                                   world_.commands.last_output(started_.front().log)};
+  if (!schedule_->first()) return std::nullopt;
+  const Started& one = started_.front();
+  const checker::Operation& first = operation_of(one);
+  if (first.outcome == checker::Outcome::kFail) {
+    return programs::Failure{kIndeterminate, "vacuous",
+                             describe(one) + " has failed with " +
+                                 std::string(first.note().view()) + "; its log is " + one.log +
+                                 world_.commands.last_output(one.log),
+                             ""};
+  }
+  if (is_idle() || now() < TrueTime{first.invoked_at} + limit) return std::nullopt;
+  return programs::Failure{kLiveness, "liveness",
+                           describe(one) + " has not ended within " + whole_seconds(limit) +
+                               "; if it needs longer, raise START_WITHIN" + describe_output(one),
+                           ""};
 }
 
 // ---- commands ----
@@ -78,8 +97,19 @@ std::optional<std::uint64_t> CommandRun::life_of(std::size_t command) const {
 
 std::string CommandRun::describe(const Started& one) const {
   const TestCommand& command = commands_[one.command];
-  return (template_name_.empty() ? "" : template_name_ + "/") + command.name +
+  return in_template(template_name_, command) +
          (command.host ? " on " + world_.scenario.node_name(command.host->value) : "");
+}
+
+// A sentence has one line, so the last lines of the output are joined.
+std::string CommandRun::describe_output(const Started& one) const {
+  constexpr std::size_t kShownMax = 400;
+  std::string output = world_.commands.last_output(one.log);
+  while (output.size() > kShownMax && output.find('\n', 1) != std::string::npos)
+    output.erase(0, output.find('\n', 1));
+  if (output.empty()) return "; it has printed nothing";
+  for (std::size_t at = 0; (at = output.find("\n ", at)) != std::string::npos;) output.erase(at, 2);
+  return "; " + one.log + " ends with:" + output.substr(2);
 }
 
 // The name of the log also decides the random numbers of the command. So it must not depend on the
@@ -121,14 +151,12 @@ void CommandRun::collect() {
     if (!end) continue;
     if (end->by_signal && end->code == SIGKILL && life_of(one.command) != one.life) {
       close(process, checker::Outcome::kUnknown, "killed with its host");
-    } else if (end->code == 0) {
-      close(process, checker::Outcome::kOk, end->text());
-    } else {
-      close(process, checker::Outcome::kFail, end->text());
-      world_.recorder.object(kCommandProperty, describe(one) + " has failed with " + end->text() +
-                                                   "; its log is " + one.log +
-                                                   world_.commands.last_output(one.log));
+      continue;
     }
+    close(process, end->code == 0 ? checker::Outcome::kOk : checker::Outcome::kFail, end->text());
+    const TestCommand& command = commands_[one.command];
+    world_.judge(assertion_of_command(template_name_, command), command,
+                 end->code == 0 ? "" : end->text() + describe_output(one));
   }
 }
 
@@ -143,41 +171,84 @@ void CommandRun::close(std::uint32_t process, checker::Outcome outcome, const st
 
 // ---- the final phase ----
 
-void CommandRun::follow_ending(bool are_nodes_ready, bool is_overdue) {
+void CommandRun::kill(std::uint32_t process, const std::string& note) {
+  started_[running_.at(process)].process.reset();
+  close(process, checker::Outcome::kUnknown, note);
+}
+
+// A client without a timeout waits for ever for a host that has lost power. So only a new start of
+// its command shows whether the system is stuck.
+void CommandRun::repeat_stuck_commands() {
+  const auto is_excused = [this](const Started* one) {
+    return commands_[one->command].kind != CommandKind::kSingleton && has_met_fault(*one);
+  };
+  if (!std::ranges::all_of(unfinished(), is_excused)) return;
+  for (const auto& [process, index] : std::map(running_)) {
+    const std::size_t command = started_[index].command;
+    kill(process, "killed, because it was stuck after a fault");
+    if (repeated_.insert(command).second)
+      start(command, process, "again" + std::to_string(process));
+  }
+  late_start_ = now();
+}
+
+void CommandRun::follow_ending(bool are_nodes_ready, TrueTime began, Duration limit) {
   using enum CommandSchedule::Ending::Step;
   collect();
-  is_overdue_ = is_overdue;
-  const CommandSchedule::Ending ending = schedule_->ending(is_overdue);
-  if (last_began_ || ending.step == kNothing) {
+  is_overdue_ = now() > began + limit / 2;
+  const CommandSchedule::Ending ending = schedule_->ending(is_overdue_);
+  if (has_last_begun_ || ending.step == kNothing) {
     is_over_ = running_.empty();
   } else if (ending.step == kKillAll) {
-    for (const auto& [process, index] : std::map(running_)) {
-      started_[index].process.reset();
-      close(process, checker::Outcome::kUnknown, "killed for the eventually_ command");
-    }
-  } else if (ending.step == kStart && are_nodes_ready) {
+    while (!running_.empty()) kill(running_.begin()->first, "killed for the eventually_ command");
+  } else if (ending.step == kWait) {
+    if (are_nodes_ready && repeated_.empty() && now() >= began + limit) repeat_stuck_commands();
+  } else if (are_nodes_ready) {
     // The host of a fault that stays cannot run it.
     is_over_ = !life_of(ending.command);
     if (is_over_) return;
-    last_began_ = now();
+    has_last_begun_ = true;
+    late_start_ = now();
     start(ending.command, process_without_client(), "last");
   }
 }
 
 // ---- the verdict ----
 
+bool CommandRun::has_met_fault(const Started& one) const {
+  const checker::Operation& op = operation_of(one);
+  return std::ranges::any_of(world_.periods, [&](const scenarios::FaultPeriod& period) {
+    return is_outage(period) && op.invoked_at < period.ended.ns &&
+           op.returned_at >= period.started.ns;
+  });
+}
+
+// Those that no fault excuses come first.
+std::vector<const CommandRun::Started*> CommandRun::unfinished() const {
+  std::vector<const Started*> found;
+  for (const auto& [process, index] : running_) found.push_back(&started_[index]);
+  std::ranges::stable_sort(found, {}, [this](const Started* one) {
+    return std::pair(has_met_fault(*one), one->command);
+  });
+  return found;
+}
+
 std::vector<scenarios::Stall> CommandRun::stalls() const {
   std::vector<scenarios::Stall> found;
-  for (const Started& one : started_) {
-    const checker::Operation& operation = operation_of(one);
-    if (operation.returned_at != checker::kNever) continue;
-    const TestCommand& command = commands_[one.command];
+  std::set<std::size_t> named;
+  for (const Started* one : unfinished()) {
+    const TestCommand& command = commands_[one->command];
+    if (!named.insert(one->command).second) continue;
     found.push_back({kEndlessCommand + command.name, command.host.value_or(NodeId()),
-                     describe(one) + " has run since " +
-                         scenarios::seconds_text(TrueTime{operation.invoked_at}) +
-                         ", with the log " + one.log});
+                     describe(*one) + " has not ended"});
   }
   return found;
+}
+
+std::string CommandRun::describe_stall() const {
+  const Started& one = *unfinished().front();
+  return "; " + commands_[one.command].name + " began at " +
+         scenarios::seconds_text(TrueTime{operation_of(one).invoked_at}) + describe_output(one);
 }
 
 std::string CommandRun::describe_tested() const {
@@ -189,11 +260,10 @@ std::string CommandRun::describe_tested() const {
   std::string text = checker::count_text(started_.size(), "command");
   if (!template_name_.empty()) text += " of the template " + template_name_;
   if (killed > 0) text += ", " + std::to_string(killed) + " of them killed";
-  return last_began_ ? text + ", in the end " + commands_[started_.back().command].name : text;
+  return has_last_begun_ ? text + ", in the end " + commands_[started_.back().command].name : text;
 }
 
-std::vector<std::string> CommandRun::cautions(
-    const std::vector<scenarios::FaultPeriod>& periods) const {
+std::vector<std::string> CommandRun::cautions() const {
   std::vector<std::string> all = templates_.cautions;
   if (late_setup_) {
     all.push_back("the end of the setup was reported only at " +
@@ -209,7 +279,7 @@ std::vector<std::string> CommandRun::cautions(
   const auto is_last = [](const TestCommand& one) {
     return one.kind == CommandKind::kEventually || one.kind == CommandKind::kFinally;
   };
-  if (is_over_ && !last_began_ && std::ranges::any_of(commands_, is_last)) {
+  if (is_over_ && !has_last_begun_ && std::ranges::any_of(commands_, is_last)) {
     all.emplace_back(
         "no last command has run: eventually_ needs a driver before it, and finally_ needs a run "
         "in which no command was killed");
@@ -218,15 +288,16 @@ std::vector<std::string> CommandRun::cautions(
   if (has_commands() && std::cmp_equal(spared, world_.scenario.cluster.nodes.low)) {
     all.emplace_back(
         "only the network gets faults, because each node is spared or has test commands; "
-        "SPARED_NODES=none lets faults stop them");
+        "to let faults stop them, set SPARED_NODES=none, or in Compose the label plumbline.spared "
+        "to false");
   }
-  const auto meets_fault = [&](const Started& one) {
-    const checker::Operation& op = operation_of(one);
-    return std::ranges::any_of(periods, [&](const scenarios::FaultPeriod& period) {
-      return op.invoked_at <= period.ended.ns && op.returned_at >= period.started.ns;
-    });
-  };
-  if (is_over_ && has_commands() && !periods.empty() && std::ranges::none_of(started_, meets_fault))
+  for (const std::size_t command : is_over_ ? repeated_ : std::set<std::size_t>()) {
+    all.push_back(
+        commands_[command].name +
+        " was stuck after a fault, but a new start of it has ended; it may lack a timeout");
+  }
+  if (is_over_ && has_commands() && std::ranges::any_of(world_.periods, is_outage) &&
+      std::ranges::none_of(started_, [this](const Started& one) { return has_met_fault(one); }))
     all.emplace_back("no command ran during a fault; let the drivers run longer, or raise --rate");
   return all;
 }

@@ -5,36 +5,44 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "real/harness/server/command_schedule.h"
 #include "real/harness/server/commands.h"
 #include "real/harness/server/test_templates.h"
+#include "scenarios/programs/failures/failure.h"
 #include "scenarios/run/run_result.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline::harness {
 
-inline constexpr const char* kCommandProperty = "command-succeeds";
 // With the name of a command, the kind of its Stall.
 inline constexpr const char* kEndlessCommand = "endless-command/";
+
+// That a command exits with status 0 is an assertion with this id.
+std::string assertion_of_command(const std::string& template_name, const TestCommand& command);
 
 // What a cluster gives to its test commands. All of it outlives the run.
 struct CommandWorld {
   const scenarios::Scenario& scenario;
   scenarios::Recorder& recorder;
   KeyedRandom& random;
+  const std::vector<scenarios::FaultPeriod>& periods;
   Commands& commands;
   std::function<Result<TestTemplates>()> find_templates;
   std::function<ChildOptions(const TestCommand&)> program_of;
   // A number that changes with each start of the host. Nothing while it is down.
   std::function<std::optional<std::uint64_t>(NodeId)> life_of;
+  // A command has ended by itself. `problem` is empty if it has succeeded.
+  std::function<void(const std::string& assertion, const TestCommand&, const std::string& problem)>
+      judge;
   // Whether the programs report the end of their setup. The preflight does not know that yet.
   std::optional<bool> reports_setup;
 };
 
-// The test commands of one run: starts them, writes their history, and objects to those that fail.
+// The test commands of one run: starts them, writes their history, and has them judged.
 // ScriptRun calls it for the first and the last command, and the clients for all others.
 class CommandRun {
  public:
@@ -50,8 +58,9 @@ class CommandRun {
   // Chooses the template, and starts its `first_` command. Errors: as of find_templates().
   Status begin();
   const TestTemplates& templates() const { return templates_; }
-  // Whether that command has succeeded. Errors: kInvalid, if it has failed or reached the limit.
-  Result<bool> follow_first(Duration limit);
+  // Why the run cannot go on, if that command has failed or reached the limit.
+  std::optional<programs::Failure> follow_first(Duration limit);
+  bool is_idle() const { return running_.empty(); }
 
   // -- The faults.
   bool has_commands() const { return !commands_.empty(); }
@@ -62,16 +71,19 @@ class CommandRun {
   std::size_t starts() const { return started_.size(); }
 
   // -- The final phase.
-  void follow_ending(bool are_nodes_ready, bool is_overdue);
+  // The faults have ended at `began`, and the commands have `limit` to end.
+  void follow_ending(bool are_nodes_ready, TrueTime began, Duration limit);
   bool is_over() const { return is_over_; }
-  // When the `eventually_` or `finally_` command has started.
-  std::optional<TrueTime> last_began() const { return last_began_; }
+  // The latest start of a command in this phase. The limit counts anew from there.
+  TrueTime late_start() const { return late_start_; }
 
   // -- The verdict.
   // The commands that have not ended.
   std::vector<scenarios::Stall> stalls() const;
+  // For the end of a sentence about the first of those.
+  std::string describe_stall() const;
   std::string describe_tested() const;
-  std::vector<std::string> cautions(const std::vector<scenarios::FaultPeriod>& periods) const;
+  std::vector<std::string> cautions() const;
 
  private:
   struct Started {
@@ -90,8 +102,13 @@ class CommandRun {
   std::uint32_t process_without_client() const;
   std::optional<std::uint64_t> life_of(std::size_t command) const;
   std::string describe(const Started& one) const;
+  std::string describe_output(const Started& one) const;
+  bool has_met_fault(const Started& one) const;
+  std::vector<const Started*> unfinished() const;
   void start(std::size_t command, std::uint32_t process, const std::string& label);
   void collect();
+  void kill(std::uint32_t process, const std::string& note);
+  void repeat_stuck_commands();
   void close(std::uint32_t process, checker::Outcome outcome, const std::string& note);
 
   const CommandWorld world_;
@@ -104,7 +121,9 @@ class CommandRun {
   std::optional<CommandSchedule> schedule_;  // from begin() on
   std::vector<Started> started_;
   std::map<std::uint32_t, std::size_t> running_;  // by process, an index into started_
-  std::optional<TrueTime> last_began_;
+  TrueTime late_start_;
+  std::set<std::size_t> repeated_;  // because they were stuck
+  bool has_last_begun_ = false;
   bool is_overdue_ = false;
   bool is_over_ = false;
 };

@@ -35,7 +35,9 @@ struct Declarations {
   std::vector<std::string> host_folders = {};
   std::vector<std::string> node_names = {};
   std::vector<std::string> spared = {};  // names of nodes
-  bool spares_none = false;              // not even those with test commands
+  // Test commands do not spare these nodes, or any.
+  std::vector<std::string> exposed = {};
+  bool spares_none = false;
 
   static std::vector<std::string> variables();
   // An empty value leaves the default. Errors: kInvalid, with a line that begins with "sets".

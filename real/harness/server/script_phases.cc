@@ -263,9 +263,8 @@ void ScriptRun::follow_preflight() {
 }
 
 void ScriptRun::follow_first_command() {
-  const Result<bool> has_succeeded = tests()->follow_first(world_.start_within);
-  if (!has_succeeded) return fail(failed_start(has_succeeded.error().detail));
-  if (*has_succeeded) begin_faults();
+  if (const auto failure = tests()->follow_first(world_.start_within)) return fail(*failure);
+  if (tests()->is_idle()) begin_faults();
 }
 
 void ScriptRun::begin_faults() {
@@ -338,10 +337,10 @@ void ScriptRun::follow_ending() {
     if (!absent.contains(node) && !script_.is_ready(node)) stages_.awaits_nodes = true;
   }
   stages_.absent = std::move(absent);
-  const Duration waited = now() - began_[Phase::kRecovery];
   if (tests() != nullptr && phase_ == Phase::kEnding)
-    tests()->follow_ending(!stages_.awaits_nodes, waited > quiet_time() / 2);
+    tests()->follow_ending(!stages_.awaits_nodes, began_[Phase::kEnding], quiet_time());
   if (phase_ == Phase::kEnding) return;
+  const Duration waited = now() - began_[Phase::kRecovery];
   if (world_.store == nullptr || waited > quiet_time() / 2 ||
       (waited > kStoreObservedAfter && has_recovered())) {
     enter(Phase::kEnding);
@@ -370,8 +369,8 @@ bool ScriptRun::must_stop() const {
   if (failure_ || phase_ != Phase::kEnding) return failure_.has_value();
   const Duration starts = world_.clients.slowest_start * (2 * std::ssize(world_.servers));
   const Duration repair = stages_.may_refuse.empty() ? Duration() : repair_time();
-  const std::optional<TrueTime> last = tests() != nullptr ? tests()->last_began() : std::nullopt;
-  return now() > last.value_or(began_.at(Phase::kEnding)) + quiet_time() + starts + repair;
+  const TrueTime late = tests() != nullptr ? tests()->late_start() : TrueTime();
+  return now() > std::max(late, began_.at(Phase::kEnding)) + quiet_time() + starts + repair;
 }
 
 void ScriptRun::stop() {

@@ -393,7 +393,7 @@ std::optional<scenarios::Violation> ScriptRun::find_standstill() const {
       .property = "liveness",
       .sentence = (is_of_command ? "a test command still runs " : "unavailable ") +
                   std::to_string(world_.scenario.quiet_ms / 1000) + " s after the last fault" +
-                  scenarios::clauses_of(all),
+                  scenarios::clauses_of(all) + (is_of_command ? tests()->describe_stall() : ""),
       .at = now(),
       .stuck = scenarios::without_particulars(all.front().text),
       .cause = all.front().kind,
@@ -469,8 +469,7 @@ std::vector<std::string> ScriptRun::cautions_about_nodes(const RunResult& result
 std::vector<std::string> ScriptRun::list_cautions(const checker::CheckOptions& options,
                                                   const RunResult& result) const {
   std::vector<std::string> cautions = cautions_about_nodes(result);
-  if (tests() != nullptr)
-    std::ranges::move(tests()->cautions(world_.periods), std::back_inserter(cautions));
+  if (tests() != nullptr) std::ranges::move(tests()->cautions(), std::back_inserter(cautions));
   if (were_faults_stopped_too_long()) {
     cautions.emplace_back(
         "requests to stop faults took more than --time and RECOVER_WITHIN together, so the "

@@ -9,10 +9,12 @@
 #include <fmt/format.h>
 #include <sys/syscall.h>
 
+#include <filesystem>
 #include <optional>
 
 #include "sim/supervisor/traced/aio.h"
 #include "sim/supervisor/traced/calls.h"
+#include "sim/supervisor/traced/named_pipes.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -30,6 +32,7 @@ class FileModel final : public Model {
       list_folder(mirror_, thread, call);
       return true;
     }
+    if (open_named_pipe(thread, call)) return true;
     return handle_content_call(mirror_, thread, call) ||
            handle_stat_call(mirror_, shown_, thread, call) ||
            handle_name_call(mirror_, thread, call) ||
@@ -63,6 +66,25 @@ class FileModel final : public Model {
   }
 
  private:
+  // Only a pipe of this host, because no other host would wake its threads.
+  bool open_named_pipe(Thread& thread, const Call& call) {
+    if (call.number != SYS_open && call.number != SYS_openat && call.number != SYS_creat)
+      return false;
+    const PathArgument where = call.number == SYS_openat ? PathArgument{0, 1} : PathArgument{-1, 0};
+    const std::string path = locate(program_, thread, call, where);
+    if (std::error_code missing; !std::filesystem::is_fifo(path, missing)) return false;
+    const RealFile pipe = find_file(path);
+    if (!mirror_.name_on_disk(pipe) &&
+        !mirror_.roots().is_in(DiskRoot::Kind::kMemory, pipe.path())) {
+      refuse_named_pipe(thread, where.folder < 0 ? AT_FDCWD : call.int_arg(0),
+                        thread.read_text(call.args[where.path]));
+      return false;
+    }
+    pipes_.open(program_, thread, call, pipe,
+                call.number == SYS_creat ? O_WRONLY : call.int_arg(where.path + 1));
+    return true;
+  }
+
   // Nothing outside the run changes such a file, so the kernel's events repeat.
   bool add_watch(const Thread& thread, const Call& call) {
     const RealFile file = find_file(program_, thread, call, {.path = 1});
@@ -76,6 +98,7 @@ class FileModel final : public Model {
   Mirror mirror_;
   ShownNumbers shown_{mirror_};
   Aio aio_{mirror_};
+  NamedPipes pipes_;
   ReadOnlyMappings read_only_;
   Nanos next_report_ = 0;
 };

@@ -49,10 +49,8 @@ class ProcessModel : public Model {
       return true;
     }
     if (call.number == SYS_chdir) return false;
-    if (open_records(thread, path, call.number == SYS_creat ? O_WRONLY : call.int_arg(index + 1)))
-      return true;
-    refuse_named_pipe(thread, AT_FDCWD, path);
-    return false;
+    const int flags = call.number == SYS_creat ? O_WRONLY : call.int_arg(index + 1);
+    return open_records(thread, path, flags);
   }
 
   void start(const process_note::Launch& launch) {

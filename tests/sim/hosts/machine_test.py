@@ -66,7 +66,7 @@ class Machine(Hosted):
         (self.folder / "file").write_text("b")
         self.assertEqual([line.split()[1] for line in inputs() - before], [f"{self.folder}/file"])
 
-    def test_a_named_pipe_is_refused_and_does_not_block_the_run(self):
+    def test_a_shared_named_pipe_is_refused_and_does_not_block_the_run(self):
         run = self.on_hosts("1:mkfifo /run/pipe; echo >/run/pipe")
         self.assertRegex(run.stderr, "refused: .*named pipe /run/pipe")
 

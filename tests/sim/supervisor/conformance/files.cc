@@ -1,5 +1,6 @@
 #include <dirent.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/file.h>
 #include <sys/inotify.h>
 #include <sys/mman.h>
@@ -10,11 +11,13 @@
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/uio.h>
+#include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include <cstdio>
 #include <cstring>
+#include <initializer_list>
 
 #include "tests/sim/supervisor/conformance/files.h"
 
@@ -300,10 +303,44 @@ HOST_REFUSED(an_extended_attribute_is_set, "fsetxattr") {
   SHOW(fsetxattr(make("f"), "user.a", "b", 1, 0));
 }
 
-HOST_REFUSED(a_writer_waits_at_a_named_pipe, "named pipe") {
+HOST_CASE(a_named_pipe_opens_at_once) {
   mkfifo("p", 0600);
+  SHOW(open("p", O_WRONLY | O_NONBLOCK));
+  SHOW(close(open("p", O_RDONLY | O_NONBLOCK)));
   open("p", O_RDWR);
   SHOW(open("p", O_WRONLY) > 0);
+}
+
+// The child may have gone before its parent runs again.
+HOST_CASE(each_end_of_a_named_pipe_waits_for_the_other) {
+  mkfifo("p", 0600);
+  for (const bool is_writer_late : {true, false}) {
+    if (fork() == 0) {
+      if (is_writer_late) usleep(20'000);
+      _exit(write(open("p", O_WRONLY), "abc", 3));
+    }
+    if (!is_writer_late) usleep(20'000);
+    pollfd reader{open("p", O_RDONLY), POLLIN, 0};
+    int status = 0;
+    wait(&status);
+    SHOW(WEXITSTATUS(status));
+    SHOW(read(reader.fd, bytes, 9));
+    SHOW(poll(&reader, 1, -1) == 1 && reader.revents == POLLHUP);
+    SHOW(read(reader.fd, bytes, 9));
+    close(reader.fd);
+  }
+}
+
+HOST_CASE(a_signal_ends_the_wait_at_a_named_pipe) {
+  mkfifo("p", 0600);
+  struct sigaction action {};
+  action.sa_handler = [](int) {};
+  sigaction(SIGALRM, &action, nullptr);
+  ualarm(20'000, 20'000);
+  const int result = open("p", O_RDONLY);
+  ualarm(0, 0);
+  SHOW(result);
+  SHOW(open("p", O_WRONLY | O_NONBLOCK));
 }
 
 }  // namespace

@@ -138,7 +138,8 @@ class Servers(Asserting):
 
     def test_an_assertion_of_a_server_triggers_a_fault_and_that_of_a_client_counts(self):
         script = self.toy(
-            QUICK + SAY + "start() { (sleep 2\n" + say(id="it flushes", assert_type="reachability") +
+            QUICK + SAY + "start() { (sleep 2\n" +
+            say(id="it flushes", assert_type="reachability") +
             ') & exec python3 "$HERE/toy_server.py"; }\n'
             "client() {\n" + say(id="of a client", condition=True) +
             'exec python3 "$HERE/client.py"; }')

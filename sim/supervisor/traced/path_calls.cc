@@ -38,6 +38,7 @@ std::filesystem::path link_to_folder(const Thread& thread, int folder) {
 
 Path translate_path(const Program& program, const Thread& thread, const std::string& given) {
   fail_unless(!is_unknown_setting(given), ENOENT);
+  if (program.host != nullptr && names_sdk_library(given)) return {given, kSdkLibraryPath};
   if (!given.starts_with("/proc/")) return {given, given};
   Path path{given, "/proc"};
   for (const std::string part : std::filesystem::path(given.substr(6))) {

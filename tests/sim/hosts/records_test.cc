@@ -64,7 +64,8 @@ TEST_P(HostRecords, ScriptAppendsOrOverwritesWithOrWithoutANewline) {
 TEST_P(HostRecords, TruncationErasesNothingAndPiecesOfTwoOpensDoNotMix) {
   run({"python3", "-ISc", R"(
 import os
-one, two = (os.open(os.environ["ANTITHESIS_SDK_LOCAL_OUTPUT"], os.O_RDWR | os.O_CREAT) for _ in "12")
+path = os.environ["ANTITHESIS_SDK_LOCAL_OUTPUT"]
+one, two = (os.open(path, os.O_RDWR | os.O_CREAT) for _ in "12")
 os.write(one, b'{"a": {}')
 os.ftruncate(two, 0); os.fchmod(two, 0o644); os.ftruncate(two, 0)
 os.write(two, b'{"b": "\\"}'); os.write(two, b'"}'); os.write(two, b'\n'); os.fsync(two)

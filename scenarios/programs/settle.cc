@@ -64,6 +64,20 @@ std::vector<std::string> files_in_folder(const ProgramSpec& program, const real:
   return files;
 }
 
+Status adopt(Tried best, ProgramSpec& program) {
+  if (!best.trial.works) return best.trial.works;
+  program = std::move(best.program);
+  program.files = files_in_folder(program, best.trial.inputs);
+  program.fingerprint = real::fingerprint_of_files(best.trial.inputs);
+  program.start_inputs = std::move(best.trial.inputs);
+  return {};
+}
+
+// Containers see neither the variables of the shell nor the path of the checkout.
+bool is_in_containers(const ProgramSpec& program) {
+  return program.server && program.server->is_compose;
+}
+
 }  // namespace
 
 Status settle_program(ProgramSpec& program, std::string_view origin, const TryProgram& try_out) {
@@ -77,6 +91,7 @@ Status settle_program(ProgramSpec& program, std::string_view origin, const TryPr
   program.unrecorded_variables = runtimes_of_shell(false);
   const std::string folder = scenarios::choose_folder(program, origin);
   const ProgramSpec here = scenarios::in_folder(program, folder);
+  if (is_in_containers(program)) return adopt(tried(here), program);
   const ProgramSpec of_shell = with_runtimes_of_shell(here, has_record);
 
   // A replay prefers the recorded variables. A test of today's program needs a reason to use them.
@@ -98,11 +113,7 @@ Status settle_program(ProgramSpec& program, std::string_view origin, const TryPr
   if (shown.shown_as.starts_with('/') && shown.shown_as != "/" && shown.shown_as != folder) {
     if (Tried other = tried(shown); other.reads_same_files(best)) best = std::move(other);
   }
-  program = std::move(best.program);
-  program.files = files_in_folder(program, best.trial.inputs);
-  program.fingerprint = real::fingerprint_of_files(best.trial.inputs);
-  program.start_inputs = std::move(best.trial.inputs);
-  return {};
+  return adopt(std::move(best), program);
 }
 
 std::vector<std::string> environment_of(const ProgramSpec& program) {
@@ -112,6 +123,7 @@ std::vector<std::string> environment_of(const ProgramSpec& program) {
 
 real::Inputs settings_of(const ProgramSpec& program) {
   real::Inputs inputs = facts_of_machine();
+  if (is_in_containers(program)) return inputs;
   real::add_variables(environment_of(program), inputs);
   for (std::uint64_t& hash = inputs["the command"]; const std::string& word : program.command)
     hash = hash_bytes(word, hash);

@@ -183,7 +183,9 @@ class Compose(WithImage):
         (run,) = self.folder.glob("out/runs/*")
         self.assertIn("identical", self.plumbline("replay", run, code=VIOLATION))
         self.image("box", entry("mark"))
-        self.assertIn("the image of one", self.plumbline("replay", run))
+        self.variables["PATH"] += ":/other"
+        changes = self.plumbline("replay", run).partition("since then:")[2]
+        self.assertEqual(changes.strip(), "the image of one has changed")
 
     def test_each_key_without_a_model_is_refused_by_name(self):
         needs = {"depends_on": {"b": {"condition": "service_started"}}}

@@ -136,7 +136,9 @@ std::unique_ptr<harness::Command> HostCommands::launch(
 void HostCommands::add_output(NodeId host, const std::string& log, std::string_view bytes) {
   std::string& text = logs_[log];
   if (text.size() > 2 * kLogBytesMax) text.erase(0, text.size() - kLogBytesMax);
-  std::size_t begin = text.rfind('\n') + 1;
+  // Otherwise each piece of a very long line would search all of it.
+  const bool ends_line = bytes.find('\n') != std::string_view::npos;
+  std::size_t begin = ends_line ? text.rfind('\n') + 1 : text.size();
   text += bytes;
   if (!log.ends_with(".log") || !booted_.contains(host)) return;
   for (std::size_t end = 0; (end = text.find('\n', begin)) != std::string::npos; begin = end + 1) {

@@ -92,6 +92,10 @@ class Schedule(Commands):
                       self.sim(self.script("TEST_COMMANDS_n1=t"),
                                self.scenario(fault("kill", 2)), code=PASSED))
 
+    def test_python_keeps_its_compiled_modules(self):
+        self.write(first_a="echo 1 >m.py; python3 -Sc 'import m'; ls __pycache__/m.*")
+        self.sim(self.script("TEST_COMMANDS_n1=t"), *CALM, code=PASSED)
+
     def test_faults_stop_a_host_with_commands_only_if_the_script_allows_it(self):
         self.write(parallel_driver_a="")
         words = ("--time=2", "--faults=kill")
@@ -131,6 +135,12 @@ class Requests(Commands):
         kill, pause = self.verdict("out/runs/s-s-0x1")["faults"]
         self.assertAlmostEqual(kill["end_ms"] - kill["start_ms"], 500, delta=100)
         self.assertAlmostEqual(pause["start_ms"] - kill["end_ms"], 3000 + 1000, delta=100)
+
+    def test_a_request_also_ends_a_fault_that_waits_for_a_failover(self):
+        self.write(first_a="(sleep 4; $ANTITHESIS_STOP_FAULTS 1) &", finally_b="exit 1")
+        self.sim(self.script("TEST_COMMANDS=t FAILOVER_WITHIN=30"), "--nodes=3", "--time=2",
+                 "--faults=kill", code=VIOLATION)
+        self.assertAlmostEqual(self.verdict()["faults"][0]["end_ms"], 4100, delta=100)
 
     def test_requests_without_an_end_do_not_keep_a_run_from_ending(self):
         self.write(first_a="$ANTITHESIS_STOP_FAULTS 100000")

@@ -13,6 +13,13 @@ namespace {
 
 std::string whole_seconds(Duration time) { return std::to_string(time.ns / seconds(1).ns) + " s"; }
 
+std::string as_name_of_log(const std::string& name) {
+  std::string plain = name.substr(0, 200);
+  std::ranges::replace_if(
+      plain, [](unsigned char c) { return c <= ' ' || c > '~' || c == '\\'; }, '_');
+  return plain;
+}
+
 bool is_outage(const scenarios::FaultPeriod& period) {
   return period.fault.kind != scenarios::FaultKind::kPreempt;
 }
@@ -117,7 +124,7 @@ std::string CommandRun::describe_output(const Started& one) const {
 void CommandRun::start(std::size_t command, std::uint32_t process, const std::string& label) {
   const TestCommand& chosen = commands_[command];
   ChildOptions program = world_.program_of(chosen);
-  program.output = "commands/" + label + "-" + chosen.name.substr(0, 200) + ".log";
+  program.output = "commands/" + label + "-" + as_name_of_log(chosen.name) + ".log";
   // Each start would otherwise compile its modules again.
   if (program.inherits_environment) program.environment.emplace_back("PYTHONDONTWRITEBYTECODE=");
   const std::size_t operation = world_.recorder.invoked(process, chosen.name, template_name_, {});

@@ -87,7 +87,7 @@ Status add_command(const CommandFolder& folder, const std::string& template_name
   if (!kind && is_executable)
     all.cautions.push_back(shown + " never runs, because " + advice_for_names());
   if (!kind || is_directory(file.status)) return {};
-  if (!is_regular_file(file.status)) return refuse(" leads to no file; correct the link");
+  if (!is_regular_file(file.status)) return refuse(" is no regular file, nor a link to one");
   if (!is_executable && !is_program) {
     all.cautions.push_back(shown + " never runs, because it is not executable and has no #! line");
     return {};

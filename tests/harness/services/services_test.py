@@ -121,6 +121,23 @@ class Compose(WithImage):
         self.assertEqual(self.log("changed"), "a $b 3 unset $ 0 /tmp other other\n")
         self.assertEqual(self.log("replaced"), "[sh]\n")
 
+    def test_templates_of_one_name_join_and_each_command_runs_in_its_container(self):
+        top = "opt/antithesis/test/v1/main/"
+        check = b'#!/bin/sh\n[ "$(hostname) $(id -u) $PWD $A" = "a 70 /srv 1" ]'
+        self.image("own", entry("srv/check", check, mode=0o755),
+                   symlink(top + "parallel_driver_a", "/srv/check"),
+                   WorkingDir="/srv", User="db", Env=["A=1", "PATH=/bin"])
+        self.write("finally_b", '#!/bin/sh\n[ "$(hostname)" = b ]')
+        (self.folder / "finally_b").chmod(0o755)
+        mount = {"type": "bind", "source": str(self.folder / "finally_b"),
+                 "target": f"/{top}finally_b"}
+        for labels, restarts in (({}, "; 0 restarts"), ({"plumbline.spared": "false"}, "kill")):
+            self.project(a={"image": "own", "command": sh(SET_UP + STAYS)},
+                         b={"command": sh(STAYS), "volumes": [mount], "labels": labels})
+            self.run_project("--faults=kill", "--time=3", "--rate=5")
+            self.assertEqual(set(self.result()["functions"]), {"parallel_driver_a", "finally_b"})
+            self.assertIn(restarts, self.result()["sentence"])
+
     def test_a_service_waits_for_its_dependencies_and_finds_their_names(self):
         shared = [{"type": "volume", "source": "all", "target": "/all"}]
         self.project(

@@ -180,7 +180,7 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   bool names_callers() const;
 
   void insert_prepared_disks();
-  sim::Area area_of(scenarios::Structure /*where*/) const override { return {"data/"}; }
+  sim::Area area_of(scenarios::Structure where) const override;
   bool may_go_missing(const std::string& path) const override;
   bool can_afford(FaultKind kind, NodeId node) const override;
   void disk_changed(NodeId node, FaultKind kind, bool undone) override;

@@ -3,6 +3,8 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <string>
+#include <string_view>
 
 #include "scenarios/servers/server_cluster.h"
 
@@ -10,6 +12,11 @@ namespace plumbline::servers {
 namespace {
 
 constexpr trace::Kind kTruncated{"disk.truncated", "{a:name} loses all after its first {b} bytes"};
+constexpr std::string_view kDataOnDisk = "data/";
+constexpr std::string_view kChangesOnDisk = "changes/";
+// Without FILES_TO_DAMAGE, faults spare these files of an image.
+constexpr const char* kNoData[] = {"/etc/*",     "/run/*",     "/tmp/*",
+                                   "/var/log/*", "/var/tmp/*", "/*.pyc"};
 
 }  // namespace
 
@@ -34,13 +41,25 @@ void ServerCluster::power_loss(NodeId node) {
   encounters_->note_power_loss(node);
 }
 
+// A host with an image or with volumes may keep its data anywhere.
+sim::Area ServerCluster::area_of(scenarios::Structure /*where*/) const {
+  const bool has_only_data = std::ranges::all_of(server_->hosts.layouts, [](const auto& layout) {
+    return layout.image.empty() && layout.mounts.empty();
+  });
+  return {has_only_data ? std::string(kDataOnDisk) : ""};
+}
+
 bool ServerCluster::may_go_missing(const std::string& path) const {
-  const std::string data = area_of({}).prefix;
-  const std::vector<std::string>& patterns = file().files_to_damage();
+  const bool is_in_data = path.starts_with(kDataOnDisk);
+  if (!is_in_data && !(path.starts_with(kChangesOnDisk) && area_of({}).has_file(path)))
+    return false;
+  const std::string name = path.substr(is_in_data ? kDataOnDisk.size() : kChangesOnDisk.size() - 1);
   const auto matches = [&](const std::string& pattern) {
-    return ::fnmatch(pattern.c_str(), path.c_str() + data.size(), 0) == 0;
+    return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
   };
-  return path.starts_with(data) && (patterns.empty() || std::ranges::any_of(patterns, matches));
+  const std::vector<std::string>& patterns = file().files_to_damage();
+  return patterns.empty() ? std::ranges::none_of(kNoData, matches)
+                          : std::ranges::any_of(patterns, matches);
 }
 
 std::optional<std::string> ServerCluster::choose_file(NodeId node, const Key& which) {

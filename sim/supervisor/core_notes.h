@@ -34,6 +34,7 @@ struct CoreFile {
   int signal = 0;                    // 0 if the process lives
   std::uint64_t bytes_left_out = 0;  // of its memory
   std::string error = {};            // why there is no file
+  std::string root = {};             // of the host's image, in which a debugger finds libraries
 };
 
 }  // namespace plumbline::programs::supervisor

@@ -21,7 +21,8 @@ class ExtraLogs {
               const Take& take);
 
  private:
-  void follow_files(const std::string& pattern, const std::string& prefix, const Take& take);
+  void follow_files(const std::string& root, const std::string& pattern, const std::string& prefix,
+                    const Take& take);
 
   // By device and inode, so that a rotated file is not copied again.
   std::map<std::pair<dev_t, ino_t>, off_t> copied_;

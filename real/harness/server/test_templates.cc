@@ -1,12 +1,8 @@
 #include "real/harness/server/test_templates.h"
 
 #include <fcntl.h>
-#include <linux/openat2.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -14,6 +10,7 @@
 #include <utility>
 
 #include "nodes/base/for_terminal.h"
+#include "real/harness/hosts/host_paths.h"
 
 namespace plumbline::harness {
 namespace {
@@ -44,17 +41,10 @@ struct HostFile {
   std::string first_line = {};       // of a file
 };
 
-// A link with an absolute target leads to the host's file, and not to the machine's.
 HostFile look_at(const std::string& root, const std::string& path) {
-  const int top = ::open(root.c_str(), O_PATH | O_CLOEXEC);
-  open_how how{.flags = O_PATH | O_CLOEXEC, .mode = 0, .resolve = RESOLVE_IN_ROOT};
-  long found = -1;
-  do {
-    found = ::syscall(SYS_openat2, top, path.c_str(), &how, sizeof how);
-  } while (found < 0 && errno == EAGAIN);  // after any rename on the machine
-  ::close(top);
-  if (found < 0) return {};
-  const std::string ours = "/proc/self/fd/" + std::to_string(found);
+  const Handle found = open_on_host(root, path, O_PATH);
+  if (found.get() < 0) return {};
+  const std::string ours = path_of(found);
   std::error_code ignored;
   HostFile file{std::filesystem::status(ours, ignored)};
   if (is_regular_file(file.status)) {
@@ -66,7 +56,6 @@ HostFile look_at(const std::string& root, const std::string& path) {
     const std::string name = entry.path().filename();
     if (!name.starts_with("helper_") && !name.starts_with('.')) file.names.insert(name);
   }
-  ::close(static_cast<int>(found));
   return file;
 }
 

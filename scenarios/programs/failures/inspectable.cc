@@ -23,7 +23,9 @@ std::string Core::gdb_command() const {
   std::string folders;
   for (const std::string& one : file.library_folders)
     folders += (folders.empty() ? "set solib-search-path " : ":") + relative_if_below(one);
-  return "gdb " + (folders.empty() ? "" : "-iex " + reports::shell_word(folders) + " ") +
+  const std::string root =
+      file.root.empty() ? "" : "-iex " + reports::shell_word("set sysroot " + file.root) + " ";
+  return "gdb " + root + (folders.empty() ? "" : "-iex " + reports::shell_word(folders) + " ") +
          reports::shell_word(relative_if_below(file.executable)) + " " +
          reports::shell_word(relative_if_below(file.path));
 }

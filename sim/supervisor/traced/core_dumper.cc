@@ -14,6 +14,7 @@
 #include <map>
 #include <set>
 
+#include "real/images/file_table.h"
 #include "sim/supervisor/traced/core_memory.h"
 #include "sim/supervisor/traced/host.h"
 
@@ -120,6 +121,8 @@ void CoreDumper::dump(const Program& program, const Thread& first, const std::st
                 .command = process.command,
                 .threads = std::ssize(process.threads),
                 .signal = signal ? signal->si_signo : 0};
+  if (program.host != nullptr && program.host->has_image())
+    core.root = program.host->layout().image + images::kRootName;
   if (!memory.is_readable()) {
     core.error = "this machine gives no access to the memory of the process in /proc";
   } else if (order_.bytes_max > 0) {
@@ -129,8 +132,9 @@ void CoreDumper::dump(const Program& program, const Thread& first, const std::st
 }
 
 std::optional<std::string> CoreDumper::find_on_machine(const std::string& path,
-                                                       const std::string& source) const {
-  const std::string real = order_.view.real_path(path);
+                                                       const std::string& source,
+                                                       const CoreFile& core) const {
+  const std::string real = core.root.empty() ? order_.view.real_path(path) : core.root + path;
   return looks_like_same_file(source, on_machine(real)) ? std::optional(real) : std::nullopt;
 }
 
@@ -138,7 +142,7 @@ std::optional<std::string> CoreDumper::find_for_debugger(const std::string& path
                                                          const std::string& source,
                                                          const CoreFile& core,
                                                          std::uint64_t& room) const {
-  if (auto real = find_on_machine(path, source)) return real;
+  if (auto real = find_on_machine(path, source, core)) return real;
   std::error_code error;
   const std::uint64_t size = fs::file_size(source, error);
   if (error || size > room / 2) return std::nullopt;
@@ -170,12 +174,13 @@ void CoreDumper::write(CoreProcess process, const ProcessMemory& memory, pid_t t
   for (const Mapping& one : memory.mappings()) {
     if (!one.has_file() || !one.has_right('x') || code.contains(one.name)) continue;
     code[one.name] = find_for_debugger(one.name, one.name, core, room);
-    if (code[one.name]) add_library_folder(*code[one.name], core.library_folders);
+    if (code[one.name] && (core.root.empty() || !code[one.name]->starts_with(core.root)))
+      add_library_folder(*code[one.name], core.library_folders);
   }
   for (Mapping one : memory.mappings()) {
     const std::optional<std::string> path = code.contains(one.name) ? code.at(one.name)
                                             : one.has_file() && !one.has_right('w')
-                                                ? find_on_machine(one.name, one.name)
+                                                ? find_on_machine(one.name, one.name, core)
                                                 : std::nullopt;
     if (!path) continue;
     one.name = *path;

@@ -36,8 +36,8 @@ class CoreDumper {
             const std::optional<siginfo_t>& signal);
   void write(CoreProcess process, const ProcessMemory& memory, pid_t thread, CoreFile& core) const;
   // Where a debugger finds a file that the program knows by `path`, and that `source` leads to.
-  std::optional<std::string> find_on_machine(const std::string& path,
-                                             const std::string& source) const;
+  std::optional<std::string> find_on_machine(const std::string& path, const std::string& source,
+                                             const CoreFile& core) const;
   // The same, but a file that only the host has is copied beside the core, if `room` suffices.
   std::optional<std::string> find_for_debugger(const std::string& path, const std::string& source,
                                                const CoreFile& core, std::uint64_t& room) const;

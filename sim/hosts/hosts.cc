@@ -36,10 +36,7 @@ struct Run : Hosts, std::enable_shared_from_this<Run> {
       : simulation(its_simulation), options(std::move(its_options)) {}
 
   std::unique_ptr<Host> boot(World& world) override;
-  std::string root_of(NodeId server) const override {
-    return roots.contains(server) ? roots.at(server)
-                                  : "/proc/" + std::to_string(supervisor.id()) + "/root";
-  }
+  std::string root_of(NodeId server) const override;
   std::map<std::string, std::uint64_t> inputs() override { return hash_inputs(machine_files); }
   std::map<std::string, std::uint64_t> outputs() const override { return output_hashes; }
   frames::Stacks take_stacks(NodeId host) override;
@@ -49,6 +46,7 @@ struct Run : Hosts, std::enable_shared_from_this<Run> {
   SupervisorProcess supervisor;
   bool has_stopped = false;
   std::map<NodeId, Host*> running;
+  std::string shared_root;
   std::map<NodeId, std::string> roots;
   std::set<std::string> machine_files;
   std::map<std::string, std::uint64_t> output_hashes;
@@ -203,6 +201,14 @@ std::unique_ptr<Host> Run::boot(World& world) {
   return std::make_unique<SteppedHost>(shared_from_this(), world);
 }
 
+// Before its first step, a host with an image has no files.
+std::string Run::root_of(NodeId server) const {
+  if (roots.contains(server)) return roots.at(server);
+  const std::size_t index = server.value - 1;
+  const bool has_image = index < options.layouts.size() && !options.layouts[index].image.empty();
+  return has_image ? "/dev/null" : shared_root;
+}
+
 frames::Stacks Run::take_stacks(NodeId host) {
   if (has_stopped || !running.contains(host)) return stacks_of_hang[host];
   return static_cast<SteppedHost*>(running.at(host))->take_stacks();
@@ -228,9 +234,10 @@ Result<std::shared_ptr<Hosts>> Hosts::open(sim::Simulation& simulation, Options 
   const Note request = ToSupervisor::encode(process_note::Open{
       options.servers, options.view, options.host_folders, options.cores, options.layouts});
   const auto run = std::make_shared<Run>(simulation, std::move(options));
-  const Note answer = run->supervisor.exchange({request}).back();
+  const Note answer = run->supervisor.exchange({request}).front();
   if (ToSimulator::holds<Stopped>(answer))
     return Error{Errc::kUnsupported, ToSimulator::decode_as<Stopped>(answer).text};
+  run->shared_root = ToSimulator::decode_as<process_note::Root>(answer).path;
   return std::shared_ptr<Hosts>(run);
 }
 

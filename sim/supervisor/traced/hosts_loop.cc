@@ -83,6 +83,8 @@ class AllHosts {
  public:
   AllHosts(const Open& open, CoreDumper& cores) : open_(open), cores_(cores) {}
 
+  std::string shared_root() const { return shared_.root(); }
+
   std::vector<Note> step(std::span<const Note> notes) {
     const auto step = ToSupervisor::decode_as<BeginStep>(notes.front());
     if (notes.size() > 1 && ToSupervisor::holds<process_note::WriteCores>(notes[1]))
@@ -202,7 +204,8 @@ int serve_hosts(const Open& open) {
     create_sdk_folder();
     show_checkout(open.view);
     AllHosts hosts(open, cores);
-    send_notes(STDIN_FILENO, {ToSimulator::encode(process_note::Done{})});
+    send_notes(STDIN_FILENO, {ToSimulator::encode(process_note::Root{hosts.shared_root()}),
+                              ToSimulator::encode(process_note::Done{})});
     for (std::vector<Note> notes; !(notes = receive_notes(STDIN_FILENO)).empty();)
       send_notes(STDIN_FILENO, hosts.step(notes));
     return 0;

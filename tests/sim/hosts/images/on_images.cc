@@ -10,7 +10,6 @@
 #include <iostream>
 #include <list>
 #include <memory>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -32,7 +31,10 @@ supervisor::HostLayout layout_of(const json& host, std::uint32_t node) {
   if (host.contains("image")) layout.image = images::open_image(host["image"], ".")->folder;
   for (const json& one : host.value("mounts", json::array())) {
     using enum supervisor::HostMount::Kind;
-    const auto kind = one[0] == "shared" ? kShared : one[0] == "memory" ? kMemory : kOfMachine;
+    const auto kind = one[0] == "own"      ? kOwn
+                      : one[0] == "shared" ? kShared
+                      : one[0] == "memory" ? kMemory
+                                           : kOfMachine;
     layout.mounts.push_back({kind, one[1], one[2], one.size() > 3 && one[3] == true});
   }
   return layout;
@@ -42,10 +44,6 @@ hosts::Launch launch_of(const json& step, std::string& text) {
   return {.command = step["run"],
           .environment = step.value("env", std::vector<std::string>{"PATH=/usr/bin:/bin"}),
           .on_log = [&text](std::string_view bytes) { text += bytes; },
-          .on_crash =
-              [&text](const frames::Stack& stack) {
-                for (const frames::Frame& frame : stack.frames) text += frame.function + "\n";
-              },
           .on_remark = [](const std::string&) {},  // BusyBox tries sendfile
           .folder = step.value("folder", ""),
           .user = step.value("user", ""),
@@ -59,10 +57,6 @@ json carry_out(const json& plan) {
   options.on_stop = [&](NodeId, const std::string&, const std::string& text) {
     results["stopped"] = text;
     simulation.abort_run(text);
-  };
-  options.cores.folder = plan.value("cores", "");
-  options.on_core = [&](NodeId, const supervisor::CoreFile& core) {
-    results["cores"].push_back({core.path, core.executable, core.error, core.library_folders});
   };
   for (std::uint32_t node = 1; const json& host : plan["hosts"])
     options.layouts.push_back(layout_of(host, node++));

@@ -7,6 +7,7 @@ import json
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 
@@ -120,6 +121,10 @@ class Root(Planned):
     def test_the_simulator_finds_the_files(self):
         self.assertEqual(self.texts(sh("echo log >/srv/log"), {"read": "/srv/log"}), ["", "log\n"])
 
+    def test_a_host_that_has_not_started_has_no_files(self):
+        self.assertEqual(self.texts(sh(":"), {"read": "/etc/passwd", "host": 2},
+                                    hosts=[self.host] * 2), ["", ""])
+
     def test_a_static_program_needs_nothing_else(self):
         bare = self.image("bare", tar(entry("own/echo", BUSYBOX.read_bytes(), mode=0o755)))
         texts = self.texts({"run": ["echo", "hi"], "env": ["PATH=/own"], "folder": "/new/folder"},
@@ -148,7 +153,8 @@ class Users(Planned):
     def test_an_entrypoint_can_drop_its_rights(self):
         self.assertEqual(self.texts(sh("find /srv/db ! -user db -exec chown db {} +; "
                                        "su db -c 'id -un; stat -c %U /srv/db/sub/b'; "
-                                       "cat <(echo piped)")), ["db\ndb\npiped\n"])
+                                       "mkfifo /p; cat <(echo piped) >/p & cat /p")),
+                         ["db\ndb\npiped\n"])
 
 
 class Mounts(Planned):
@@ -201,6 +207,13 @@ class Mounts(Planned):
                                     hosts=hosts)[2],
                          ". 2750 70\na 644 70\nnew 644 0\nsub 755 0\nb\n")
 
+    def test_an_own_volume_has_the_files_of_the_image_also_within_another_mount(self):
+        host = {**self.host, "mounts": [["machine", str(self.folder), "/srv"],
+                                        ["own", "", "/srv/db"], ["own", "", "/srv/new"]]}
+        look = sh("cd /srv; stat -c '%n %u' * db/*")
+        self.assertEqual(self.texts(sh("rm -r /srv/db/s*; sync"), POWER, look, hosts=[host])[1],
+                         "db 70\nnew 0\ndb/a 70\n")
+
     def test_an_impossible_mount_is_named(self):
         for mount, words in ((["memory", "", "/"], "needs that folder"),
                              (["memory", "", "here"], "absolute"),
@@ -216,6 +229,34 @@ class Mounts(Planned):
             change = sh(f"cd {top}; mv tree moved; rm moved/*.*; sync")
             self.assertEqual(self.texts(change, POWER, sh(f"cd {top}; find"), hosts=[{}]),
                              ["", ".\n./moved\n"])
+
+
+class Long(Planned):
+    NAMES = ["payments-db", "payments-cache", "payments-app"]
+
+    def build(self, out, **settings):
+        command = [sys.executable, ROOT / "examples/compose/build_images.py", "--out", out]
+        told = subprocess.check_output(command + self.NAMES, cwd=self.folder, text=True, **settings)
+        return told.split()[1::2]
+
+    def test_the_examples_images_are_reproducible_and_survive_a_loss_of_power(self):
+        self.assertEqual(self.build("one"), self.build("two", umask=0o077, env={
+            "PATH": "/usr/bin", "LC_ALL": "C.UTF-8", "TZ": "EST5", "PYTHONHASHSEED": "7"}))
+        tools = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin"))
+        own = {"user": "postgres", "env": [f"PATH=/usr/local/bin:/usr/bin:{tools}", "TZ=UTC",
+                                           "PGDATA=/var/lib/postgresql/data"]}
+        start = ({"run": ["entrypoint", "postgres"], "waits": False, **own},
+                 sh("exec redis-server --protected-mode no --appendonly yes --appendfsync always",
+                    host=2, user="redis", folder="/data", waits=False),
+                 sh("for i in $(seq 20); do sleep 1; ! pg_isready -q || exit 0; done", **own))
+        connect = ("import psycopg2, redis; cache = redis.Redis('n2'); "
+                   "sql = psycopg2.connect('host=n1 user=postgres').cursor(); ")
+        write, read = ({"host": 3, "run": ["python3", "-c", connect + code]} for code in (
+            "sql.execute('create table t as select 42; commit'); cache.set('a', 7)",
+            "sql.execute('table t'); print(sql.fetchall(), cache.get('a'))"))
+        hosts = [{"image": f"{self.folder}/one/{name}.tar"} for name in self.NAMES]
+        texts = self.texts(*start, write, POWER, {**POWER, "host": 2}, *start, read, hosts=hosts)
+        self.assertEqual(texts[-1], "[(42,)] b'7'\n", texts)
 
 
 main("on_images")

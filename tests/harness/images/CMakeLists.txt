@@ -1,0 +1,1 @@
+plumbline_script(evidence $<TARGET_FILE:plumbline> NAME harness_images)

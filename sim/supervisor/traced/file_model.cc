@@ -22,6 +22,18 @@ namespace {
 // Changed pages of mappings reach the simulated disk at least this often, for its write-back.
 constexpr Nanos kPageReportInterval = 5 * kSecond;
 
+// For the supervisor, these paths would lead to its own files.
+std::string with_own_process(const Thread& thread, std::string path) {
+  static const std::map<std::string, std::string> links = {
+      {"/proc/self/", ""},    {"/proc/thread-self/", ""}, {"/dev/fd/", "fd/"},
+      {"/dev/stdin", "fd/0"}, {"/dev/stdout", "fd/1"},    {"/dev/stderr", "fd/2"}};
+  for (const auto& [link, target] : links) {
+    if (path.starts_with(link))
+      return path.replace(0, link.size(), fmt::format("/proc/{}/{}", thread.tid(), target));
+  }
+  return path;
+}
+
 class FileModel final : public Model {
  public:
   explicit FileModel(Host& host) : program_(host.program), mirror_(host) {}
@@ -71,15 +83,13 @@ class FileModel final : public Model {
     if (call.number != SYS_open && call.number != SYS_openat && call.number != SYS_creat)
       return false;
     const PathArgument where = call.number == SYS_openat ? PathArgument{0, 1} : PathArgument{-1, 0};
-    const std::string path = locate(program_, thread, call, where);
+    const std::string path = follow_to_own(thread, locate(program_, thread, call, where));
     if (std::error_code missing; !std::filesystem::is_fifo(path, missing)) return false;
     const RealFile pipe = find_file(path);
-    if (!mirror_.name_on_disk(pipe) &&
-        !mirror_.roots().is_in(DiskRoot::Kind::kMemory, pipe.path())) {
-      refuse_named_pipe(thread, where.folder < 0 ? AT_FDCWD : call.int_arg(0),
-                        thread.read_text(call.args[where.path]));
-      return false;
-    }
+    const std::string name = pipe.path();
+    if (!name.starts_with('/')) return false;
+    if (!mirror_.is_below_disk(name) && !mirror_.roots().is_in(DiskRoot::Kind::kMemory, name))
+      refuse_named_pipe(thread, AT_FDCWD, name);
     pipes_.open(program_, thread, call, pipe,
                 call.number == SYS_creat ? O_WRONLY : call.int_arg(where.path + 1));
     return true;
@@ -109,23 +119,31 @@ std::string locate(const Program& program, const Thread& thread, const Call& cal
                    const PathArgument& where) {
   const bool has_path = where.path >= 0 && call.args[where.path] != 0;
   std::string path = has_path ? real_path_at(program, thread, call.args[where.path]) : "";
-  const std::string own = fmt::format("/proc/{}/", thread.tid());
-  static const std::map<std::string, std::string> links = {
-      {"/proc/self/", ""},    {"/proc/thread-self/", ""}, {"/dev/fd/", "fd/"},
-      {"/dev/stdin", "fd/0"}, {"/dev/stdout", "fd/1"},    {"/dev/stderr", "fd/2"}};
-  for (const auto& [link, target] : links) {
-    if (path.starts_with(link)) path.replace(0, link.size(), own + target);
-  }
+  path = with_own_process(thread, path);
   if (path.starts_with('/')) return path;
   const int folder = where.folder < 0 ? AT_FDCWD : call.int_arg(where.folder);
-  return (folder == AT_FDCWD ? own + "cwd" : thread.path_of(folder)) + (path.empty() ? "" : "/") +
-         path;
+  return (folder == AT_FDCWD ? fmt::format("/proc/{}/cwd", thread.tid()) : thread.path_of(folder)) +
+         (path.empty() ? "" : "/") + path;
+}
+
+std::string follow_to_own(const Thread& thread, const std::string& path) {
+  constexpr int kLinksMax = 8;
+  std::filesystem::path next = path;
+  std::error_code is_no_link;
+  for (int i = 0; i < kLinksMax; ++i) {
+    next = next.parent_path() / std::filesystem::read_symlink(next, is_no_link);
+    if (is_no_link) break;
+    if (std::string own = with_own_process(thread, next); own != next) return own;
+  }
+  return path;
 }
 
 RealFile find_file(const Program& program, const Thread& thread, const Call& call,
                    const PathArgument& where) {
   const bool follows_link = where.follows_link || thread.load<char>(call.args[where.path]) == 0;
-  return find_file(locate(program, thread, call, where), follows_link);
+  const std::string path = locate(program, thread, call, where);
+  return find_file(follows_link && where.path >= 0 ? follow_to_own(thread, path) : path,
+                   follows_link);
 }
 
 std::unique_ptr<Model> make_file_model(Host& host) { return std::make_unique<FileModel>(host); }

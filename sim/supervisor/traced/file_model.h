@@ -23,6 +23,8 @@ struct PathArgument {
 // The path under which the supervisor finds the same file.
 std::string locate(const Program& program, const Thread& thread, const Call& call,
                    const PathArgument& where);
+// The same for a link to a file of the thread. Images have such links from logs to /dev/stdout.
+std::string follow_to_own(const Thread& thread, const std::string& path);
 RealFile find_file(const Program& program, const Thread& thread, const Call& call,
                    const PathArgument& where);
 

@@ -64,7 +64,7 @@ bool open_file(Mirror& mirror, Thread& thread, const Call& call) {
   const Word flags = call.args[2];
   if ((flags & (O_ACCMODE | O_CREAT | O_TRUNC | O_DIRECT)) == 0 || (flags & O_PATH) != 0)
     return false;
-  const std::string path = locate(mirror.program, thread, call, {0, 1});
+  const std::string path = follow_to_own(thread, locate(mirror.program, thread, call, {0, 1}));
   const bool has_no_name = (flags & O_TMPFILE) == O_TMPFILE;
   RealFile old = find_file(path);
   if (old.exists() && !has_no_name &&

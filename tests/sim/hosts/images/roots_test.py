@@ -118,6 +118,11 @@ class Root(Planned):
             "/run/db", "/tmp", "/run/plumbline-hosts/note", "n2", "n2", "192.0.2.1", "n1",
             "/proc/self/fd/2", "/sys:", "devices"])
 
+    def test_a_link_to_a_standard_stream_leads_to_that_of_the_program(self):
+        step = sh("cd /srv; ln -s /dev/stdout one; ln -s /proc/self/fd/2 two; ln -s two three; "
+                  "chown db one; echo 1 >one; echo 2 >>three; { echo 3 >one; } >file; cat file")
+        self.assertEqual(self.texts(step), ["1\n2\n3\n"])
+
     def test_the_simulator_finds_the_files(self):
         self.assertEqual(self.texts(sh("echo log >/srv/log"), {"read": "/srv/log"}), ["", "log\n"])
 

@@ -53,8 +53,10 @@ class FilePart final : public Part {
     }
     send(mount);
     for (const char* folder : {"data", "tmp"}) adopt_directories(folder);
-    for (const std::string& name : sim::names_in(disk_.state().names(), kWhiteouts))
-      send(file_note::Whiteout{decode_percent_leniently(name)});
+    for (const std::string& name : sim::names_in(disk_.state().names(), kWhiteouts)) {
+      const std::string path = decode_percent_leniently(name);
+      send(file_note::Whiteout{path, disk_.state().is_directory(path)});
+    }
     std::map<std::uint64_t, std::uint64_t> ids;  // by Inode::id()
     for (const auto& [path, name] : disk_.state().names()) {
       if (path.substr(0, path.find('/')) == kWhiteouts) continue;

@@ -63,6 +63,7 @@ struct Remove {
 // only the disk decides what is there, so that a removal lasts.
 struct Whiteout {
   std::string path;
+  bool has_folder = false;  // at a start: the disk has a folder there
 };
 struct Rename {
   std::string from;

@@ -35,7 +35,11 @@ bool create_real(const std::string& path, const file_note::Restore& note) {
 
 void Mirror::on(const file_note::Whiteout& whiteout) {
   PLUMB_ASSERT(program.threads.empty());
-  if (const auto path = roots_.real_path_of(whiteout.path)) clear_name(*path);
+  const std::optional<std::string> path = roots_.real_path_of(whiteout.path);
+  // Linux before 6.6 could not create the folder again. Each name in it has its own whiteout.
+  if (path &&
+      !(whiteout.has_folder && S_ISDIR(find_file(*path, /*follows_link=*/false).status.st_mode)))
+    clear_name(*path);
 }
 
 void Mirror::on(const file_note::Restore& restore) {

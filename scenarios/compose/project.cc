@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "nodes/base/for_terminal.h"
-#include "nodes/base/go_duration.h"
+#include "real/command_line/go_duration.h"
 #include "nodes/base/json/json.h"
 #include "nodes/base/parse_number.h"
 

@@ -49,7 +49,7 @@ if(TARGET network_http2)
   plumbline_fuzzer(requests SOURCES requests.cc DEPS nodes_etcd nodes_mvcc)
   plumbline_fuzzer(gzip SOURCES gzip.cc DEPS network_http2)
   plumbline_fuzzer(compose SOURCES compose.cc ../../scenarios/compose/project.cc
-    ../../real/harness/server/service.cc DEPS nodes_base)
+    ../../real/harness/server/service.cc ../../real/command_line/go_duration.cc DEPS nodes_base)
   target_link_libraries(fuzz_compose PRIVATE nodes_json)
   plumbline_fuzzer(image SOURCES image.cc DEPS real_images)
   target_link_libraries(fuzz_image PRIVATE nodes_json)

@@ -3,8 +3,8 @@
     POST /ID    books the payment ID, unless it is booked already
     GET /       lists the id of each booking
 
-The bug: Redis learns of a payment only after the commit, and can forget it. With FIXED=yes, a unique
-index decides, and Redis only saves work.
+The bug: Redis learns of a payment only after the commit, and can forget it. With FIXED=yes, a
+unique index decides, and Redis only saves work.
 """
 
 import contextlib

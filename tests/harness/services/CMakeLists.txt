@@ -1,1 +1,2 @@
-plumbline_script(services $<TARGET_FILE:plumbline> NAME harness_services CASES Scripts Compose Example Long)
+plumbline_script(services $<TARGET_FILE:plumbline> NAME harness_services
+  CASES Scripts Compose Example Long)

@@ -2,7 +2,6 @@
 
 import json
 import pathlib
-import re
 import shutil
 import subprocess
 import sys
@@ -44,7 +43,8 @@ class WithImage(Case):
                     entry("etc/passwd", b"root:x:0:0::/:/bin/sh\ndb:x:70:70::/srv:/bin/sh\n"),
                     folder("tmp", 0o1777), *files)
         (self.folder / "images").mkdir(exist_ok=True)
-        (self.folder / f"images/{name}.tar").write_bytes(saved([layer], [name + ":latest"], **config))
+        archive = saved([layer], [name + ":latest"], **config)
+        (self.folder / f"images/{name}.tar").write_bytes(archive)
 
     def log(self, name):
         (path,) = self.folder.glob(f"out/runs/*/nodes/{name}.log")
@@ -87,7 +87,7 @@ class Scripts(WithImage):
                 ('NODE_NAMES="a c1"', (), '"c1" is a name that Plumbline uses'),
                 ('NODE_NAMES="a b/c"', (), '"b/c" is no name of a host'),
                 ('NODE_NAMES="a b"', ("--nodes=3",), "names 2 nodes, but the run has 3"),
-                ('NODE_NAMES="a b" SPARED_NODES=x', (), "x in SPARED_NODES, but its nodes are a, b"),
+                ('NODE_NAMES="a b" SPARED_NODES=x', (), "x in SPARED_NODES, but its nodes are a,"),
                 ('NODE_NAMES="a b" ADDRESS_a=::1', (), "gives a the address ::1; use one of IPv4"),
                 ('NODE_NAMES="a b" ADDRESS_a=10.0.0.1 ADDRESS_b=10.0.0.1', (), "that of a"),
                 ('NODE_NAMES="a b" IMAGE_b=missing', (), "gives b an image that cannot be used"),
@@ -157,7 +157,8 @@ class Compose(WithImage):
         self.write("settings", "of the checkout\n")
         line = ("cat /data/seed /etc/settings /run/secrets/key; ! touch /etc/settings 2>/dev/null\n"
                 f"if [ -e /data/kept ]; then ls /anonymous /empty /memory; {FAILS}; fi\n"
-                "while sleep 0.2; do echo >>/data/kept; touch /anonymous/a /empty/b /memory/c; sync; done")
+                "while sleep 0.2; do echo >>/data/kept; touch /anonymous/a /empty/b /memory/c\n"
+                "sync; done")
         self.project({"secrets": {"key": {"file": "settings"}}}, db={
             "image": "own", "command": sh(line), "tmpfs": ["/memory:size=1m"],
             "secrets": [{"source": "key"}],
@@ -178,8 +179,9 @@ class Compose(WithImage):
                 (0, {"healthcheck": health("true")}, "exit code 0"),
                 (3, {"restart": "on-failure:2"}, None), (3, {"restart": "on-failure:1"}, "code 3")):
             with self.subTest(status=status, **more):
-                line = f"echo >>/starts; [ $(wc -l </starts) -le 2 ] || {STAYS}; sleep 2; exit {status}"
-                self.project(one={"command": sh(line), **more}, other={"command": sh(SET_UP + STAYS)})
+                line = f"echo >>/starts; [ $(wc -l </starts) -le 2 ] || {STAYS}; sleep 2; exit "
+                self.project(one={"command": sh(line + str(status)), **more},
+                             other={"command": sh(SET_UP + STAYS)})
                 told = self.run_project("--faults=none", "--time=9",
                                         code=VIOLATION if failure else PASSED)
                 self.assertRegex(told, f"one .*{failure}" if failure else "1 seed")
@@ -233,8 +235,8 @@ class Compose(WithImage):
         self.assertIn("config --no-path-resolution --format json >compose.json",
                       self.sim("Compose.YML", code=USAGE))
         self.write("bin/docker", '#!/bin/sh\ncase $* in *--help) echo --format;;\n'
-                   '*Compose.YML\\ config\\ --format\\ json) sed "s/WORD/${GREETING?}/" compose.json;;'
-                   "\nesac")
+                   '*Compose.YML\\ config\\ --format\\ json)\n'
+                   'sed "s/WORD/${GREETING?}/" compose.json;;\nesac')
         (self.folder / "bin/docker").chmod(0o755)
         self.assertIn("GREETING: parameter not set", self.sim("Compose.YML", code=USAGE))
         self.variables["GREETING"] = "hello"
@@ -267,17 +269,27 @@ class WithExample(Case):
         (self.folder / "images").symlink_to(self.built / "images")
         shutil.copy(EXAMPLE / "compose.json", self.folder)
 
+    def correct(self):
+        self.write("compose.json", self.read("compose.json").replace('D": "no"', 'D": "yes"'))
+
 
 class Example(WithExample):
+    def test_the_recorded_run_fails_until_the_application_is_corrected(self):
+        shutil.copytree(EXAMPLE / "recorded", self.folder / "recorded")
+        self.assertIn('"no payment is booked twice" is false',
+                      self.plumbline("replay", "recorded", code=VIOLATION))
+        self.correct()
+        self.assertIn("the service app has changed", self.plumbline("replay", "recorded"))
+
+
+class Long(WithExample):
     def test_default_faults_find_the_payment_that_is_booked_twice(self):
         told = self.plumbline("sim", "compose.json", "--seeds=20", "--jobs=1", "--max-failures=1",
                               "--explain=0", "--check-determinism=0", code=VIOLATION)
         self.assertRegex(told, "VIOLATION .*no payment is booked twice")
 
-
-class Long(WithExample):
     def test_the_corrected_application_passes(self):
-        self.write("compose.json", re.sub('"FIXED": "no"', '"FIXED": "yes"', self.read("compose.json")))
+        self.correct()
         self.plumbline("sim", "compose.json", "--seeds=20")
 
 

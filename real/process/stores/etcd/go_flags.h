@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "nodes/base/go_duration.h"
+#include "real/command_line/go_duration.h"
 
 // The conventions of Go, in which scripts write the flags of etcd.
 namespace plumbline::process {

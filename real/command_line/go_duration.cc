@@ -1,4 +1,4 @@
-#include "nodes/base/go_duration.h"
+#include "real/command_line/go_duration.h"
 
 #include <charconv>
 #include <cmath>

@@ -428,6 +428,11 @@ void ScriptRun::judge(const checker::CheckOptions& options,
                                         std::move(own_reports), has_lost_all_nodes());
   decide({is_interrupted, failure_, standstill_, find_untested(result), tests() == nullptr},
          world_.recorder, result);
+  // A service need not write, so neither the run nor its campaign demands default faults of disks.
+  std::erase_if(result.faults, [this](const auto& one) {
+    return !file().services().empty() && is_of_disk(one.first) && one.second.is_by_chance &&
+           one.second.struck == 0;
+  });
   result.cautions = list_cautions(options, result);
   if (result.verdict != RunVerdict::kPass) return;
   result.sentence = "tested: " + (tests() != nullptr ? tests()->describe_tested() + "; " : "") +

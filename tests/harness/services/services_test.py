@@ -186,6 +186,12 @@ class Compose(WithImage):
                                         code=VIOLATION if failure else PASSED)
                 self.assertRegex(told, f"one .*{failure}" if failure else "1 seed")
 
+    def test_default_faults_do_not_demand_that_a_service_writes(self):
+        self.project(one={"command": ["sleep", "1000"]})
+        told = self.plumbline("sim", "compose.json", "--seeds=15", "--time=1", "--jobs=1",
+                              "--check-determinism=0")
+        self.assertNotIn("$DATA", told)
+
     def test_a_start_that_fails_names_the_service_and_not_those_that_wait(self):
         self.variables["START_WITHIN"] = "5"
         waits = {"command": sh(STAYS), "depends_on": {"db": {"condition": "service_healthy"}}}

@@ -25,6 +25,8 @@ using reports::Cluster;
 using scenarios::monotonic_seconds;
 using scenarios::RunFile;
 
+constexpr std::uint64_t kChainSecondsMin = 20;
+
 // Empty if the first seed has left no run.
 fs::path folder_of(const std::string& out, const Cluster& cluster) {
   const bool has_run = is_failure(cluster.verdict) && reports::is_run_folder(cluster.first().run);
@@ -113,6 +115,11 @@ void tell_story(const FollowUp& campaign, const Task& task, std::uint64_t second
           {.jobs = campaign.jobs, .seconds_max = seconds, .interrupted = interrupted})
           .shrink([](std::uint64_t, const scenarios::ShrinkSize&) {});
   if (!end.failed_at_all || interrupted()) return;
+  if (end.seconds >= seconds && end.after.decisions() == end.before.decisions()) {
+    return print_note("its runs are too slow to explain it in that time; run: %s shrink %s\n",
+                      systems.program().c_str(),
+                      reports::plain(reports::shell_word(task.folder.string())).c_str());
+  }
   RunFile& shrunk = end.smallest;
   const std::string file = task.folder / "shrunk.json";
   const fs::path folder = task.folder / "shrunk";
@@ -121,7 +128,10 @@ void tell_story(const FollowUp& campaign, const Task& task, std::uint64_t second
   const scenarios::RunOutcome outcome = scenarios::outcome_of(
       scenarios::ForkPool({}).run_all({scenarios::trial_job(systems, shrunk)}).front());
   const scenarios::ShorterEventLimit limit(outcome.event_limit);
-  const auto chain = scenarios::find_chain_of_causes(systems, shrunk, outcome, campaign.jobs);
+  const std::uint64_t deadline = monotonic_seconds() + std::max(seconds, kChainSecondsMin);
+  const auto chain = scenarios::find_chain_of_causes(
+      systems, shrunk, outcome, campaign.jobs,
+      [deadline] { return interrupted() || monotonic_seconds() >= deadline; });
   if (!chain || interrupted()) return;
   std::error_code error;
   fs::create_directories(folder, error);

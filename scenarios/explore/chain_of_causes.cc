@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 #include <utility>
 
 #include "reports/story/story.h"
@@ -58,22 +59,28 @@ std::vector<reports::Contrast> find_contrasts(const Systems& systems,
                                               const std::vector<Omission>& omissions,
                                               const RunOutcome& failure, unsigned jobs,
                                               const std::string& scratch,
+                                              const std::function<bool()>& must_stop,
                                               std::uint64_t& records_max) {
   const auto folder = [&](std::size_t i) { return scratch + "/" + std::to_string(i); };
-  std::vector<ForkPool::Job> trials;
-  for (const Omission& omission : omissions)
-    trials.push_back(variant_job(systems, omission.run, failure));
-  const std::vector<JobEnd> ends = ForkPool({.jobs = jobs}).run_all(trials);
+  using Numbered = std::optional<std::pair<std::uint64_t, ForkPool::Job>>;
   std::size_t next = 0;
-  const auto source = [&]() -> std::optional<std::pair<std::uint64_t, ForkPool::Job>> {
-    while (next < omissions.size()) {
-      const std::size_t i = next++;
-      const RunOutcome outcome = outcome_of(ends[i]);
-      if (outcome.verdict.empty() || outcome.fails_like(failure)) continue;
-      if (outcome.events > kCompleteTraceEventsMax) continue;
-      return std::pair(i, recording_job(systems, omissions[i].run, folder(i)));
-    }
-    return std::nullopt;
+  const auto next_trial = [&]() -> Numbered {
+    if (next == omissions.size()) return std::nullopt;
+    const std::size_t i = next++;
+    return std::pair(i, variant_job(systems, omissions[i].run, failure));
+  };
+  std::set<std::size_t> endings;  // of the failure
+  const auto judge = [&](std::uint64_t i, const JobEnd& end) {
+    const RunOutcome outcome = outcome_of(end);
+    if (!outcome.verdict.empty() && !outcome.fails_like(failure) &&
+        outcome.events <= kCompleteTraceEventsMax)
+      endings.insert(i);
+  };
+  ForkPool({.jobs = jobs}).run(next_trial, judge, must_stop, [] {});
+  const auto source = [&]() -> Numbered {
+    if (endings.empty()) return std::nullopt;
+    const std::size_t i = endings.extract(endings.begin()).value();
+    return std::pair(i, recording_job(systems, omissions[i].run, folder(i)));
   };
   std::vector<reports::Contrast> contrasts;
   const auto sink = [&](std::uint64_t i, const JobEnd&) {
@@ -84,16 +91,15 @@ std::vector<reports::Contrast> find_contrasts(const Systems& systems,
     std::error_code ignored;
     std::filesystem::remove_all(folder(i), ignored);
   };
-  ForkPool({.jobs = jobs})
-      .run(
-          source, sink, [] { return false; }, [] {});
+  ForkPool({.jobs = jobs}).run(source, sink, must_stop, [] {});
   return contrasts;
 }
 
 }  // namespace
 
 Result<ChainOfCauses> find_chain_of_causes(const Systems& systems, const RunFile& run,
-                                           const RunOutcome& outcome, unsigned jobs) {
+                                           const RunOutcome& outcome, unsigned jobs,
+                                           const std::function<bool()>& must_stop) {
   const TemporaryFolder scratch;
   if (!scratch.path()) return scratch.path().error();
   Recording recording = complete_recording(systems, run, *scratch.path());
@@ -102,12 +108,13 @@ Result<ChainOfCauses> find_chain_of_causes(const Systems& systems, const RunFile
   if (const auto recorded = record_run(recording); !recorded) return recorded.error();
   auto files = reports::load_run_files(*scratch.path());
   if (!files) return Error{Errc::kIo, files.problem().text()};
-  return find_chain_of_causes(systems, run, outcome, jobs, std::move(files.value()));
+  return find_chain_of_causes(systems, run, outcome, jobs, std::move(files.value()), must_stop);
 }
 
 Result<ChainOfCauses> find_chain_of_causes(const Systems& systems, const RunFile& run,
                                            const RunOutcome& outcome, unsigned jobs,
-                                           reports::RunFiles files) {
+                                           reports::RunFiles files,
+                                           const std::function<bool()>& must_stop) {
   const TemporaryFolder scratch;
   if (!scratch.path()) return scratch.path().error();
   ChainOfCauses chain{.records_max = files.trace.total};
@@ -115,8 +122,9 @@ Result<ChainOfCauses> find_chain_of_causes(const Systems& systems, const RunFile
     RunFile bounded = run;
     drop_unused_operations(bounded, outcome);
     const std::vector<Omission> omissions = omissions_of(bounded, outcome.at, chain.records_max);
-    chain.story = reports::story_of(files, find_contrasts(systems, omissions, outcome, jobs,
-                                                          *scratch.path(), chain.records_max));
+    chain.story =
+        reports::story_of(files, find_contrasts(systems, omissions, outcome, jobs, *scratch.path(),
+                                                must_stop, chain.records_max));
   }
   chain.trace = std::move(files.trace);
   return chain;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "nodes/base/hash.h"
+#include "nodes/base/hex.h"
 #include "reports/text.h"
 #include "reports/trace_reader.h"
 #include "scenarios/explore/alternating_faults.h"
@@ -11,15 +13,13 @@
 #include "scenarios/explore/rerun.h"
 #include "scenarios/explore/swarm.h"
 #include "scenarios/explore/swarm_variety.h"
+#include "scenarios/run/assertion_verdict.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/spec/run_file.h"
 #include "sim/trace_recorder.h"
 
 #ifdef PLUMBLINE_PLANTS
-#include "nodes/base/hash.h"
-#include "nodes/base/hex.h"
 #include "plumbline_plants.h"
-#include "scenarios/run/assertion_verdict.h"
 #endif
 
 namespace plumbline::scenarios {

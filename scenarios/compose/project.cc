@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "nodes/base/for_terminal.h"
-#include "real/command_line/go_duration.h"
 #include "nodes/base/json/json.h"
 #include "nodes/base/parse_number.h"
+#include "real/command_line/go_duration.h"
 
 namespace plumbline::compose {
 namespace {

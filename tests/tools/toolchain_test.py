@@ -104,7 +104,7 @@ class Builds(InProject):
 class Files(unittest.TestCase):
     def test_each_package_is_pinned_by_name_and_version(self):
         for line in (ROOT / "tools/toolchain.txt").read_text().splitlines():
-            self.assertRegex(line, r"^(#.*|[a-z][\w-]*(==[\d.]+|=[\d.]+=\*\w+)|)$")
+            self.assertRegex(line, r"^(#.*|[a-z][\w-]*(==[\d.]+|=[\d.]+=(\*\w+|\w+\*))|)$")
 
 
 if __name__ == "__main__":

@@ -110,7 +110,8 @@ class OnNode(Supervised):
         self.assertEqual(int(lines[0], 16), int(FEATURES, 16))
 
     def test_the_seed_decides_the_random_device_of_cpp(self):
-        subprocess.run([given.compiler, "-o", "random", "-xc++", "-"], input=RANDOM_DEVICE,
+        subprocess.run([given.compiler, "-o", "random", "-xc++", "-", "-lstdc++"],
+                       input=RANDOM_DEVICE,
                        text=True, cwd=self.folder, check=True)
         self.assertEqual(self.run_shell("./random"),
                          self.run_shell("./random", forbidding("arch_prctl", ARCH_SET_CPUID)))

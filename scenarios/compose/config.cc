@@ -41,7 +41,7 @@ bool ends_like_yaml(const std::string& path) {
 
 Result<std::string> resolve(const std::string& path, const std::vector<std::string>& variables) {
   const scenarios::TemporaryFolder folder;
-  const Result<std::string> scratch = folder.path();
+  const Result<std::string>& scratch = folder.path();
   if (!scratch) return scratch.error();
   const auto child = harness::ChildProcess::start(
       {"/bin/sh", {"-c", kResolve, path, *scratch + "/json"}, *scratch + "/errors", variables});

@@ -19,7 +19,7 @@ std::vector<std::uint32_t> draw_services(const Fault& fault, std::vector<std::ui
                                          std::size_t most, KeyedRandom& random) {
   const Key key = Key("swarm.services").with(fault.id);
   const auto turn = static_cast<std::ptrdiff_t>((random.seed() + fault.id) % exposed.size());
-  std::ranges::rotate(exposed, exposed.begin() + turn);
+  std::rotate(exposed.begin(), exposed.begin() + turn, exposed.end());
   const bool takes_several = random.chance(key, kSeveralServicesPpm);
   std::vector<std::uint32_t> nodes;
   for (const std::uint32_t node : exposed) {

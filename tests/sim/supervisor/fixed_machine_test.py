@@ -111,8 +111,7 @@ class OnNode(Supervised):
 
     def test_the_seed_decides_the_random_device_of_cpp(self):
         subprocess.run([given.compiler, "-o", "random", "-xc++", "-", "-lstdc++"],
-                       input=RANDOM_DEVICE,
-                       text=True, cwd=self.folder, check=True)
+                       input=RANDOM_DEVICE, text=True, cwd=self.folder, check=True)
         self.assertEqual(self.run_shell("./random"),
                          self.run_shell("./random", forbidding("arch_prctl", ARCH_SET_CPUID)))
 

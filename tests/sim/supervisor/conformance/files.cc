@@ -317,7 +317,7 @@ HOST_CASE(each_end_of_a_named_pipe_waits_for_the_other) {
   for (const bool is_writer_late : {true, false}) {
     if (fork() == 0) {
       if (is_writer_late) usleep(20'000);
-      _exit(write(open("p", O_WRONLY), "abc", 3));
+      _exit(static_cast<int>(write(open("p", O_WRONLY), "abc", 3)));
     }
     if (!is_writer_late) usleep(20'000);
     pollfd reader{open("p", O_RDONLY), POLLIN, 0};

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/file_model.h"
 
 namespace plumbline::programs::supervisor {

@@ -81,7 +81,7 @@ struct Round {
   }
 
   void end_instruction(const Tracee& thread, const Operands& operands) {
-    for (const auto [address, word] : read_words(thread, operands)) {
+    for (const auto& [address, word] : read_words(thread, operands)) {
       // A word that the instruction has mapped, as a stack grows, is missing in `first`.
       if (std::exchange(last[address], word) != word) instructions.back().changes[address] = word;
     }
@@ -102,7 +102,7 @@ struct Round {
         auto state = std::tuple(next.registers, words, next.vector_registers, i);
         if (!lowest || state < *lowest) lowest = std::move(state);
       }
-      for (const auto [address, word] : next.changes) words[address] = word;
+      for (const auto& [address, word] : next.changes) words[address] = word;
     }
     return std::get<std::size_t>(*lowest);
   }
@@ -122,7 +122,7 @@ struct Round {
       if (std::ranges::any_of(next.changes, [&](auto change) { return is_shared(change.first); }))
         cycle.changes.push_back(i + 1);
     }
-    for (const auto [address, word] : first) {
+    for (const auto& [address, word] : first) {
       if (cycle.memory.empty() || cycle.memory.back().address + cycle.memory.back().size != address)
         cycle.memory.push_back({address, 0});
       cycle.memory.back().size += sizeof word;

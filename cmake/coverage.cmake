@@ -1,5 +1,5 @@
-# Counts the lines that run in nodes/ and network/ (./dev coverage). All other modules compile as in
-# the release build, so ccache has them.
+# Counts the lines that run in nodes/ and network/ (./dev measure coverage). All other modules
+# compile as in the release build, so ccache has them.
 
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   message(FATAL_ERROR "PLUMBLINE_COVERAGE needs clang, but the compiler is ${CMAKE_CXX_COMPILER}")

@@ -15,7 +15,7 @@ function(plumbline_private_options)
 endfunction()
 
 if(PROJECT_IS_TOP_LEVEL)
-  # What clang-tidy needs of a build (./dev lint).
+  # What clang-tidy needs of a build (./dev test lint).
   add_custom_target(generated_headers)
   plumbline_private_options(-Wall -Wextra -Wpedantic -Wno-missing-field-initializers
     -Wnon-virtual-dtor -Wimplicit-fallthrough)

@@ -269,7 +269,7 @@ def report(campaign: Campaign) -> int:
 
 
 def main() -> int:
-    arguments = argparse.ArgumentParser(prog="./dev campaign", description=__doc__)
+    arguments = argparse.ArgumentParser(prog="./dev measure campaign", description=__doc__)
     arguments.add_argument(
         "seeds", type=int, nargs="?", default=1000, help="of each suite (default: 1000)"
     )

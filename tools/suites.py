@@ -1,4 +1,4 @@
-"""What ./dev campaign and ./dev mutants share: their suites, and the form of their tables."""
+"""What the measurements `campaign` and `mutants` share: their suites, and the form of tables."""
 
 from pathlib import Path
 

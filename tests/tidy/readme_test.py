@@ -27,8 +27,8 @@ HAS_PLANTS = False
 FENCE = re.compile(r"^ *```(.*?)\n(.*?)^ *```$", re.M | re.S)
 RUN_IN_CI = ("```sh test\n", "```sh test cluster\n", "```sh test cluster new\n")
 NO_COMMANDS = ("cmake", "cpp", "json", "mermaid", "text")
-# These run tests themselves, and `./dev test-packages` begins by making the packages.
-TEST_COMMAND = re.compile(r"\./dev (?:test(?:-\w+)?|packages)(?: |$)")
+# These run tests themselves, and `./dev test packages` begins by making the packages.
+TEST_COMMAND = re.compile(r"\./dev (?:test|packages)(?: |$)")
 
 
 def with_few_seeds(words):
@@ -47,8 +47,8 @@ def runnable(words, program):
     """The words of a shown command as they are run here."""
     if words[:2] == ["./dev", "sim"]:
         return with_few_seeds([program, *words[1:]])
-    if words[:2] == ["./dev", "plants"]:
-        return [program, *words[1:]]
+    if words[:3] == ["./dev", "measure", "plants"]:
+        return [program, *words[2:]]
     if words[:2] == ["./dev", "plumbline"] or words[0] == "build/plants/bin/plumbline":
         rest = words[2:] if words[0] == "./dev" else words[1:]
         return with_few_seeds([program, *rest]) if rest[:1] == ["sim"] else [program, *rest]
@@ -79,9 +79,9 @@ def check_usage(command, dev, program):
     words = command.words
     if words[0] == "./dev" and not re.search(rf"^  {re.escape(words[1])}\)", dev, re.M):
         return f"./dev has no command {words[1]}"
-    if words[0] == "./dev" and words[1] in ("sim", "plants"):
-        subcommand = [words[1]]
-    elif words[:2] == ["./dev", "plumbline"]:
+    if words[:2] == ["./dev", "sim"]:
+        subcommand = ["sim"]
+    elif words[:2] == ["./dev", "plumbline"] or words[:3] == ["./dev", "measure", "plants"]:
         subcommand = words[2:3]
     else:
         subcommand = words[1:2] if words[0].endswith("plumbline") else []
@@ -181,7 +181,7 @@ class BadSamples(unittest.TestCase):
         self.assertEqual(runnable(["./dev", "plumbline", "check", "h"], "P"), ["P", "check", "h"])
         self.assertEqual(runnable(["./dev", "plumbline", "sim", "--seed", "3"], "P"),
                          ["P", "sim", "--seed", "3"])
-        self.assertEqual(runnable(["./dev", "plants", "--starts", "1"], "P"),
+        self.assertEqual(runnable(["./dev", "measure", "plants", "--starts", "1"], "P"),
                          ["P", "plants", "--starts", "1"])
         self.assertEqual(runnable(["build/plants/bin/plumbline", "shrink", "R"], "P"),
                          ["P", "shrink", "R"])

@@ -44,8 +44,20 @@ class Dev(InProject):
     def test_help_names_each_command(self):
         result = self.call("./dev", "help", "all")
         self.assertEqual((result.returncode, result.stderr), (0, ""))
+        source = (ROOT / "dev").read_text()
         self.assertCountEqual(re.findall(r"^  ([\w-]+)", result.stdout, re.M),
-                              re.findall(r"^  ([\w-]+)\)", (ROOT / "dev").read_text(), re.M))
+                              re.findall(r"^  ([\w-]+)\)", source, re.M))
+        choices = "".join(re.findall(r"^(?:run_tests|measure)\(\) {.*?^}", source, re.M | re.S))
+        self.assertCountEqual(re.findall(r"^    (\w+)", result.stdout, re.M),
+                              re.findall(r"^    (\w+)\)", choices, re.M))
+
+    def test_the_spellings_of_earlier_releases_do_the_same(self):
+        for former, today in (("test-debian", "test debian"), ("test-upgrade", "test upgrade"),
+                              ("mutants many", "measure mutants many"),
+                              ("figures all", "measure figures all")):
+            first, second = (self.call("./dev", *line.split()) for line in (former, today))
+            self.assertEqual((first.returncode, first.stderr), (2, second.stderr))
+            self.assertIn("./dev " + " ".join(today.split()[:2]), first.stderr)
 
     def test_the_short_help_has_the_daily_commands(self):
         self.assertEqual(" ".join(re.findall(r"^  (\w+)", self.call("./dev", "help").stdout, re.M)),

@@ -1,6 +1,7 @@
-"""usage: ./dev test [PATH... | more | release [STEP...]]
+"""usage: ./dev test [PATH... | more | release [STEP...] | NAME]
 
-Without an argument, it runs the main tests. tests/README.md says what each tier has.
+Without an argument, it runs the main tests. tests/README.md says what each tier has, and
+./dev help all lists the names of the single tests.
 """
 
 import os
@@ -33,7 +34,7 @@ def run_more(runner: Runner) -> None:
     dev("build", "release")
     sanitized = labelled(configure("asan"), "sanitized_in_ci")
     with build_meanwhile(" ".join(["asan", *targets_of(sanitized)])):
-        with runner.run_meanwhile("lint --commits 5", "test-includes --commits 20"):
+        with runner.run_meanwhile("test lint --commits 5", "test includes --commits 20"):
             runner.run_tests("release", labelled(configure("release"), "more"))
     runner.run_sanitized(sanitized)
 

@@ -49,26 +49,26 @@ def run_sanitizers(runner: Runner) -> None:
 LATER_BUILDS = ("quick plumbline", "plants plumbline", "gcc plumbline plumbd plumbctl",
                 "asan plumbline plumbd plumbctl fuzzers")
 STEPS = {
-    "hosts": run_commands("test-hosts"),
+    "hosts": run_commands("test hosts"),
     # The releases to which the manual offers a rollback, and the last one with the former protocol.
-    "upgrade": run_commands("test-upgrade d93b3e23", "test-upgrade 3476e84",
-                            "test-upgrade 1ec4098"),
-    "kubernetes": run_commands("test-kubernetes"),
+    "upgrade": run_commands("test upgrade d93b3e23", "test upgrade 3476e84",
+                            "test upgrade 1ec4098"),
+    "kubernetes": run_commands("test kubernetes"),
     "sources": run_labelled("release", "release"),
-    "workflows": run_commands("test-workflows"),
+    "workflows": run_commands("test workflows"),
     "regressions": run_commands("build release plumbline",
                                 "sim scenarios/suites/smoke --seeds 1 --out out/regressions"
                                 " --regressions scenarios/regressions"),
-    "builds": run_commands("builds"),
+    "builds": run_commands("test builds"),
     "gcc": run_labelled("gcc", "gcc"),
-    "plants": run_commands("plants --starts 1 --seeds 5000"),
+    "plants": run_commands("measure plants --starts 1 --seeds 5000"),
     "sanitizers": run_sanitizers,
     "threads": run_threads,
-    "lint": run_commands("lint"),
-    "packages": run_commands("test-packages"),
-    "archive": run_commands("test-archive"),
-    "conda": run_commands("test-conda"),
-    "debian": run_commands("test-debian trixie"),
+    "lint": run_commands("test lint"),
+    "packages": run_commands("test packages"),
+    "archive": run_commands("test archive"),
+    "conda": run_commands("test conda"),
+    "debian": run_commands("test debian trixie"),
 }
 
 

@@ -1,6 +1,6 @@
 """The API server of Kubernetes keeps its objects in three plumbd: kubernetes_test.py PROGRAMS.
 
-kube-apiserver must be on the PATH. `./dev test-kubernetes` installs it."""
+kube-apiserver must be on the PATH. `./dev test kubernetes` installs it."""
 
 import base64
 import contextlib

@@ -172,7 +172,7 @@ TEST(HistoryFormat, OnlyOpenOperationsAreHeld) {
 }
 
 TEST(HistoryFormat, TheExampleInTheDocumentIsRight) {
-  const std::string document = content_of("../../checker/history/FORMAT.md");
+  const std::string document = content_of("../../docs/testing/history-format.md");
   const std::size_t begin = document.find("{\"plumbline_history\":1,\"scenario\"");
   ASSERT_NE(begin, std::string::npos);
   const std::string text = document.substr(begin, document.find("```", begin) - begin);

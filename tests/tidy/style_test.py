@@ -33,6 +33,7 @@ LEFT_OVERS = [
 PATH_IN_TEXT = re.compile(r"`((?:tests|docs|nodes|network|sim|real|checker|reports|scenarios|cmake)"
                           r"/[\w./*{},-]+)`")
 LINK = re.compile(r"\]\((?!\w+:)([^)\s]+)\)")
+DESIGN_SECTION = "## How it works"
 # Not after a slash, which would make it part of another project's address, except in `../`.
 PAGE_IN_TEXT = re.compile(r"(?:(?<![\w/-])|(?<=\.\./)|(?<=\\n))(docs/[\w/-]+\.\w+)(?:#([\w-]+))?")
 FUNCTION_IN_TEXT = re.compile(r"`(?:\w+::)?([A-Z]\w*)::([a-z]\w*)`")
@@ -174,18 +175,41 @@ def anchors_of(text):
     return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
 
 
+def target_of(page, link):
+    """The path in the tree to which a link leads; an empty link leads to its own page."""
+    return posixpath.normpath(posixpath.join(posixpath.dirname(page),
+                                             link or posixpath.basename(page)))
+
+
 def check_links_in_documents(tree_):
     """A link to a page or folder of the tree leads there, and to a heading that is there."""
     findings = []
     for path in tree_.paths(".md"):
         for number, line in enumerate(tree_.lines(path), 1):
             for link, _, anchor in (one.partition("#") for one in LINK.findall(line)):
-                to = posixpath.normpath(posixpath.join(posixpath.dirname(path), link or
-                                                       posixpath.basename(path)))
+                to = target_of(path, link)
                 if to not in tree_.texts and not tree_.has_folder(to):
                     findings.append(f"{path}:{number}: there is no {to}")
                 elif anchor and anchor not in anchors_of(tree_.texts.get(to, "")):
                     findings.append(f"{path}:{number}: {to} has no heading #{anchor}")
+    return findings
+
+
+def check_links_into_modules(tree_):
+    """What users act on stands in the manual. Their pages link to a module's page only for the
+    design, and only in a section that says so."""
+    findings = []
+    for path in tree_.paths(".md", below=["README.md", "docs"]):
+        if tree.matches(path, ["docs/internals"]):
+            continue
+        section = ""
+        for number, line in enumerate(tree_.lines(path), 1):
+            section = line if line.startswith("## ") else section
+            for to in (target_of(path, one.partition("#")[0]) for one in LINK.findall(line)):
+                is_page = to.endswith(".md") or f"{to}/README.md" in tree_.texts
+                if is_page and tree.matches(to, tree.MODULES) and section != DESIGN_SECTION:
+                    findings.append(f"{path}:{number}: move what users need of {to} to the manual, "
+                                    f'or the link below the heading "{DESIGN_SECTION}"')
     return findings
 
 
@@ -243,6 +267,9 @@ class ThisTree(unittest.TestCase):
 
     def test_links_in_documents_lead_somewhere(self):
         self.none(check_links_in_documents(self.tree))
+
+    def test_users_need_no_page_of_a_module(self):
+        self.none(check_links_into_modules(self.tree))
 
     def test_sources_name_documents_that_exist(self):
         self.none(check_pages_in_sources(self.tree))
@@ -310,6 +337,18 @@ class BadSamples(unittest.TestCase):
             with self.subTest(bad=bad):
                 self.assertEqual(
                     len(check_links_in_documents(tree.Tree({**files, "docs/a.md": bad}))), 1)
+
+    def test_links_into_modules(self):
+        def check(path, text):
+            return check_links_into_modules(tree.Tree({"sim/README.md": "", path: text}))
+
+        link = "[limits](../../sim/README.md#limits)\n"
+        for bad in [link, "[folder](../../sim)\n", f"## How it works\n## Limits\n{link}"]:
+            self.one(check("docs/testing/a.md", bad), "to the manual")
+        self.one(check("README.md", "[sim](sim/README.md)\n"), "to the manual")
+        for good in [f"## How it works\n### Steps\n{link}", "[header](../../sim/x.h), [b](b.md)\n"]:
+            self.assertEqual(check("docs/testing/a.md", good), [])
+        self.assertEqual(check("docs/internals/a.md", link), [])
 
     def test_pages_in_sources(self):
         files = {"docs/a/b.md": "# B\n\n## Lost disks\n"}

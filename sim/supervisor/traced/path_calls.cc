@@ -3,6 +3,7 @@
 #include <fnmatch.h>
 #include <sys/inotify.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <algorithm>
 #include <cerrno>
@@ -57,10 +58,6 @@ Path translate_path(const Program& program, const Thread& thread, const std::str
   return path;
 }
 
-Path load_path(const Program& program, const Thread& thread, Word address) {
-  return translate_path(program, thread, thread.read_text(address));
-}
-
 std::optional<std::string> text_of(const Program& program, const Path& path) {
   return path.owner != nullptr ? text_of_thread_file(program, *path.owner, path.below_owner)
                                : text_of_machine_file(program, path.given);
@@ -74,6 +71,22 @@ bool is_steady(const Path& path) {
            path.below_owner.starts_with("/fd/");
   }
   return path.given.starts_with("/proc/sys/");
+}
+
+// A file that a host cannot open must not seem to exist: DuckDB asks first, and then relies on it.
+bool is_hidden(const Program& program, const Path& path) {
+  if (program.host == nullptr || !path.given.starts_with("/proc/") || is_steady(path)) return false;
+  struct stat file {};
+  struct stat proc {};
+  return ::lstat(path.real.c_str(), &file) == 0 && S_ISREG(file.st_mode) &&
+         ::stat("/proc", &proc) == 0 && file.st_dev == proc.st_dev &&
+         !matches_any(path.below_owner, {"/mounts", "/mountinfo"}) && !text_of(program, path);
+}
+
+Path load_path(const Program& program, const Thread& thread, Word address) {
+  const Path path = translate_path(program, thread, thread.read_text(address));
+  fail_unless(!is_hidden(program, path), ENOENT);
+  return path;
 }
 
 void pass_path(Thread& thread, const Call& call, int index, const Path& path) {

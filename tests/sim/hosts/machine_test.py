@@ -43,6 +43,13 @@ class Machine(Hosted):
             lines = self.output("1:sleep 9 &", "2:sleep 9", f"1:sleep 1; cd /proc; cat {names}; :")
             self.assertCountEqual(lines, ["sh", "sleep"])
 
+    def test_a_file_of_proc_exists_only_if_it_can_be_opened(self):
+        shown = ["meminfo", "mounts", "self/mountinfo", "self/status", "self/cmdline"]
+        names = " ".join([*shown, "vmstat", "self/cgroup", "$$/io", "thread-self/sched"])
+        for probe in ("test -e /proc/$f", "test -r /proc/$f", "cat /proc/$f >/dev/null 2>&1"):
+            self.assertEqual(self.output(f"1:for f in {names}; do {probe} && echo $f; done; :"),
+                             shown, probe)
+
     def test_a_command_pauses_and_signals_another(self):
         self.assertEqual(self.output(
             "1:echo $$ >id; trap 'echo ends; exit' TERM; while :; do sleep 1; done",

@@ -53,6 +53,13 @@ class Words {
                             with_commas(bytes->to - 1), shown_path(bytes->path, folder_))
               : "";
     if (is_synced_at_once(index, point)) {
+      if (const auto first = first_unsynced_write(lost.file, point); first + 1 < point) {
+        return fmt::format(
+            " It has lost a part of the writes to {} from {} on. The program syncs that file next, "
+            "but until then they reach the disk in any order. If one relies on another, sync "
+            "between them; otherwise the recovery has to cope with a torn write.",
+            shown_path(lost.path, folder_), call(first));
+      }
       return fmt::format(
           " It has lost {}{}. The program syncs that file next, so no sync is missing: the "
           "recovery has to cope with a torn write.",
@@ -125,6 +132,16 @@ class Words {
     return next >= point && next < calls.size() && calls[next].kind == Kind::kSync &&
            calls[next].file == calls[write].file &&
            log_.points()[point].acks == log_.points()[write].acks;
+  }
+
+  std::size_t first_unsynced_write(std::uint64_t file, std::size_t point) const {
+    std::size_t first = point;
+    for (std::size_t i = point; i-- > 0;) {
+      const sim::FileCall& one = log_.calls()[i];
+      if (one.kind == Kind::kSyncAll || (one.kind == Kind::kSync && one.file == file)) break;
+      if (one.kind == Kind::kWrite && one.file == file) first = i;
+    }
+    return first;
   }
 
   std::string late_sync(std::size_t point,

@@ -71,6 +71,15 @@ class Bugs(Case):
                 if POSIX in options:
                     self.assertIn("this failure needs --file-system posix", self.output)
 
+    def test_a_missing_sync_between_two_writes_of_one_file_is_named(self):
+        put = "dd of=$DATA/file bs=4096 status=none conv=notrunc"
+        self.crash(f"echo page | {put} seek=1; echo head | {put},fsync",
+                   "! grep -qa head $DATA/file || grep -qa page $DATA/file",
+                   "--setup=head -c 8192 /dev/zero >$DATA/file", code=1)
+        self.assertIn("from call 1 (a write of 5 bytes at 4,096 to $DATA/file) on", self.output)
+        self.assertIn("sync between them", self.output)
+        self.assertNotIn("no sync is missing", self.output)
+
     def test_no_correct_program_fails(self):
         for kind, *options in sorted({(kind, *options) for kind, _, _, *options in BUGS}):
             with self.subTest(kind, options=options):

@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::uint32_t kMagicOfGo118 = 0xffff'fff0;
 constexpr std::uint32_t kMagicOfGo120 = 0xffff'fff1;
+constexpr std::uint64_t kTextInModuleData = 176;  // the offset of runtime.moduledata.text
 constexpr std::size_t kGoNameMax = 1'000;
 
 // Bytes beyond the end are zeros, so that a damaged table only gives a wrong name.
@@ -92,6 +93,11 @@ std::optional<frames::Frame> find_in_go_table(std::string_view table, std::uint6
   return frames::Frame{go.text_at(go.header(GoTable::kNames) + go.field(*function, GoTable::kName)),
                        path.substr(path.rfind('/') + 1) + ":" +
                            std::to_string(go.value_of(*function, GoTable::kLineValues, code))};
+}
+
+std::optional<std::uint64_t> start_of_go_code(std::string_view module_data) {
+  const auto address = GoTable(module_data).at<std::uint64_t>(kTextInModuleData);
+  return address != 0 ? std::optional(address) : std::nullopt;
 }
 
 }  // namespace plumbline::symbols

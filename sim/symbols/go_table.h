@@ -14,4 +14,8 @@ namespace plumbline::symbols {
 std::optional<frames::Frame> find_in_go_table(std::string_view table, std::uint64_t text,
                                               std::uint64_t address);
 
+// From Go 1.26 on, the table lacks that address, and the section .go.module has it. The start of
+// .text does not do, because cgo puts functions in C there.
+std::optional<std::uint64_t> start_of_go_code(std::string_view module_data);
+
 }  // namespace plumbline::symbols

@@ -65,12 +65,19 @@ std::string source_of_call(Dwarf_Die& unit, Dwarf_Die& inlined) {
   return source_text(dwarf_filesrc(files, file, nullptr, nullptr), line);
 }
 
+std::string_view bytes_of(Elf_Scn* section) {
+  const Elf_Data* const data = elf_getdata(section, nullptr);
+  if (data == nullptr || data->d_buf == nullptr) return {};
+  return {static_cast<char*>(data->d_buf), data->d_size};
+}
+
 std::vector<frames::Frame> frames_of_go(Dwfl_Module* module, Dwarf_Addr address) {
   Dwarf_Addr bias = 0;
   Elf* const elf = dwfl_module_getelf(module, &bias);
   std::size_t names = 0;
   if (elf == nullptr || elf_getshdrstrndx(elf, &names) != 0) return {};
   std::string_view table;
+  std::string_view module_data;
   std::uint64_t text = 0;
   for (Elf_Scn* section = nullptr; (section = elf_nextscn(elf, section)) != nullptr;) {
     GElf_Shdr header{};
@@ -78,11 +85,10 @@ std::vector<frames::Frame> frames_of_go(Dwfl_Module* module, Dwarf_Addr address)
     const char* const found = elf_strptr(elf, names, header.sh_name);
     const std::string_view name = found != nullptr ? found : "";
     if (name == ".text") text = header.sh_addr;
-    const Elf_Data* const data =
-        name.ends_with(".gopclntab") ? elf_getdata(section, nullptr) : nullptr;
-    if (data != nullptr && data->d_buf != nullptr)
-      table = {static_cast<char*>(data->d_buf), data->d_size};
+    if (name.ends_with(".gopclntab")) table = bytes_of(section);
+    if (name == ".go.module") module_data = bytes_of(section);
   }
+  text = start_of_go_code(module_data).value_or(text);
   const std::optional<frames::Frame> frame = find_in_go_table(table, text, address - bias);
   return frame ? std::vector{*frame} : std::vector<frames::Frame>();
 }

@@ -5,8 +5,10 @@ The bugs are those of faulty.c and faulty.go."""
 import json
 import os
 import pathlib
+import re
 import shutil
 import sqlite3
+import struct
 import subprocess
 import tempfile
 import unittest
@@ -31,6 +33,26 @@ def built(name):
         subprocess.run(COMMANDS[name], cwd=BUILT, check=True,
                        env={**os.environ, "GOCACHE": str(BUILT / "cache"), "CGO_ENABLED": "0"})
     return BUILT / name
+
+
+def built_as_by_go_126():
+    """From Go 1.26 on, only the section .go.module has the address of the first function. With
+    cgo that is not the start of .text, so this program has no section of that name."""
+    image, path = bytearray(built("stripped-go").read_bytes()), BUILT / "go-126"
+    if b".go.module\0" not in image:
+        headers, count = struct.unpack_from("=Q12xH", image, 40)
+        start = re.search(rb"[\xf0\xf1]\xff{3}\0\0\x01\x08.{3}\0{5}", image, re.S).start()
+        table, info = image[start:], b"\xff Go buildinf:"
+        # Two sections get new bytes at the end of the file. What the program loads stays as it is.
+        for offset, new in ((image.rindex(info), bytes(176) + table[24:32]),
+                            (start, table[:24] + bytes(8) + table[32:])):
+            header = image.rindex(struct.pack("Q", offset), headers, headers + 64 * count)
+            struct.pack_into("QQ", image, header, len(image), len(new))
+            image += new
+        image = image.replace(b".go.buildinfo\0", b".go.module\0\0\0\0")
+    path.write_bytes(image.replace(b"\0.text\0", b"\0.code\0"))
+    path.chmod(0o755)
+    return path
 
 
 def marked_line(source):
@@ -187,6 +209,11 @@ class Writers(Case):
 
     def test_a_stripped_server_in_go_still_has_names(self):
         self.prepare("stripped-go", BUG="no-sync")
+        self.sim(faults="power-loss", seeds=10)
+        self.assertRegex(self.output, r"written by\s+main.\(\*store\).answer \(\w+.go:\d+\)")
+
+    def test_a_stripped_server_of_go_126_has_the_right_names(self):
+        self.prepare(BUG="no-sync", SERVER=str(built_as_by_go_126()))
         self.sim(faults="power-loss", seeds=10)
         self.assertRegex(self.output, r"written by\s+main.\(\*store\).answer \(\w+.go:\d+\)")
 

@@ -34,6 +34,14 @@ class Preflight(Case):
         self.toy("")
         self.assertIn("server.sh has changed", self.plumbline("replay", SAVED, code=PASSED))
 
+    def test_the_probe_of_go_for_multipath_tcp_is_not_named(self):
+        for protocol, is_named in (262, False), (132, True):
+            shutil.rmtree(self.folder / "out", ignore_errors=True)
+            work = f'python3 -Sc "import socket; socket.socket(2, 1, {protocol})"'
+            told = self.crash(f"--run={work}", "--check=true", code=USAGE)
+            self.assertIn("Protocol not supported", told)
+            self.assertEqual("which is not simulated" in told, is_named, told)
+
     def test_crash_saves_that_of_a_server(self):
         self.toy(f"start() {{ {FAILS}; }}")
         self.assert_saved(self.crash("--server=server.sh", code=USAGE))

@@ -6,7 +6,9 @@ import textwrap
 
 from .program import ROOT
 
-BLOCK = re.compile(r"^```(sh(?: test(?: plants)?)?)\n(.*?)^```$", re.M | re.S)
+BLOCK = re.compile(r"^```(sh(?: test(?: plants| host(?: long)?)?)?)\n(.*?)^```$", re.M | re.S)
+FENCE = re.compile(r"^ *```(.*?)\n(.*?)^ *```$", re.M | re.S)
+FILE_MARK = re.compile(r"(\w+) file (\S+)")  # the language, and the path
 
 
 class Command:
@@ -29,6 +31,15 @@ def blocks(text):
             elif line.strip() and line.strip() != "..." and commands:
                 commands[-1].shown.append(line)
         yield mark, commands
+
+
+def patched(text, diff):
+    """Applies a block of the language `diff`, which has one hunk and no header."""
+    old, new = ("".join(line[1:] for line in diff.splitlines(True) if line[0] != left_out)
+                for left_out in "+-")
+    if text.count(old) != 1:
+        raise ValueError(f"the file has these lines {text.count(old)} times:\n{old}")
+    return text.replace(old, new)
 
 
 def commands_in(page):

@@ -5,7 +5,8 @@ and lines of their output. `./dev plumbline` and `./dev sim` become the program 
 few seeds. Each shown line must appear in the output, in this order; `...` stands for anything,
 also a number. A block marked `sh test plants` needs a program with plants. A block marked
 `sh` only is too slow or changes the machine: it must name commands and options that exist. Blocks
-marked `sh test cluster` are run by tests/programs.
+marked `sh test cluster` are run by tests/programs. Those marked `sh test host`, and the files of a
+tutorial, belong to tests/harness/tutorials_test.py.
 
 In the README and under docs/start, some test must run every command.
 """
@@ -18,14 +19,13 @@ import tempfile
 import unittest
 
 import tree
-from support.pages import Command, blocks, missing_line
+from support.pages import FENCE, FILE_MARK, Command, blocks, missing_line
 
 SEEDS = 14  # at least two for each store
 SECONDS_MAX = 600
 PROGRAM = "plumbline"  # set by main, as is the next
 HAS_PLANTS = False
-FENCE = re.compile(r"^ *```(.*?)\n(.*?)^ *```$", re.M | re.S)
-RUN_IN_CI = ("```sh test\n", "```sh test cluster\n", "```sh test cluster new\n")
+TESTED = ("sh test", "sh test cluster", "sh test cluster new", "sh test host", "sh test host long")
 NO_COMMANDS = ("cmake", "cpp", "json", "mermaid", "text")
 # These run tests themselves, and `./dev test packages` begins by making the packages.
 TEST_COMMAND = re.compile(r"\./dev (?:test|packages)(?: |$)")
@@ -119,11 +119,11 @@ def untested_commands(text, is_followed_with_packages=False):
     found = []
     for fence in FENCE.finditer(text):
         mark, body = fence.groups()
-        if mark in NO_COMMANDS:
+        if mark in NO_COMMANDS or FILE_MARK.fullmatch(mark):
             continue
         if not body.startswith("$ "):
             found.append(body.partition("\n")[0])
-        elif not fence[0].startswith(RUN_IN_CI):
+        elif mark not in TESTED or fence[0].startswith(" "):
             for line in re.findall(r"^\$ (.*)", body, re.M):
                 is_installed = is_followed_with_packages and not line.startswith("./dev")
                 if not (mark == "sh" and (is_installed or TEST_COMMAND.match(line))):
@@ -170,7 +170,8 @@ class BadSamples(unittest.TestCase):
     def test_untested_commands(self):
         for bad in ["sh\n$ ls", "sh test plants\n$ ls", "bash\n$ ls", "sh test\nls", "\nls"]:
             self.assertEqual(untested_commands(f"```{bad}\n```\n"), ["ls"], bad)
-        for good in ["sh test\n$ ls", "sh test cluster\n$ ls", "sh\n$ ./dev test", "cmake\nf()"]:
+        for good in ["sh test\n$ ls", "sh test cluster\n$ ls", "sh\n$ ./dev test", "cmake\nf()",
+                     "sh test host\n$ ls", "sh file a.sh\nls"]:
             self.assertEqual(untested_commands(f"```{good}\n```\n"), [], good)
         self.assertEqual(untested_commands("```sh\n$ ls\n$ ./dev sim\n```\n", True), ["./dev sim"])
 

@@ -153,6 +153,9 @@ void rename_now(Mirror& mirror, Thread& thread, const Call& call, const std::str
   RealFile old_folder = find_parent(from);
   const std::string old_path = moved.path();
   const std::optional<std::string> old_name = mirror.name_on_disk(moved);
+  // The rename may publish what the program has written to a mapping.
+  if (mirror.has_observer() && S_ISDIR(moved.status.st_mode)) mirror.report_all_pages();
+  if (mirror.has_observer()) mirror.report_pages(moved);
   // A rename between two names of one file does nothing.
   if (thread.complete(call) != 0 || moved.path() == old_path) return;
   const std::string path = moved.path();

@@ -80,6 +80,15 @@ class Bugs(Case):
         self.assertIn("sync between them", self.output)
         self.assertNotIn("no sync is missing", self.output)
 
+    def test_stores_to_a_mapping_come_before_the_rename_of_their_file(self):
+        self.write("work.py", "import mmap, os, sys\nos.chdir(os.environ['DATA'])\n"
+                   "file = open('a/state', 'r+b')\nmmap.mmap(file.fileno(), 1)[:] = b'1'\n"
+                   "os.rename(*sys.argv[1:])\n")
+        for names in ("a/state b/state", "a b"):
+            self.crash(f"{PYTHON} work.py {names}", "! grep -q 0 $DATA/b/state",
+                       "--setup=cd $DATA; mkdir a b; echo 0 >a/state", code=1)
+            self.assertEqual(self.causes(), ["lost-write-of-a/state"], self.output)
+
     def test_no_correct_program_fails(self):
         for kind, *options in sorted({(kind, *options) for kind, _, _, *options in BUGS}):
             with self.subTest(kind, options=options):

@@ -8,6 +8,7 @@
 #include <bit>
 #include <filesystem>
 #include <string_view>
+#include <utility>
 
 #include "sim/symbols/local_files.h"
 #include "sim/symbols/source_lines.h"
@@ -81,7 +82,17 @@ void Symbols::read_modules(pid_t thread) {
   if (session_ == nullptr) session_ = dwfl_begin(&kLocalFiles);
   dwfl_report_begin(session_);
   dwfl_linux_proc_report(session_, thread);
-  dwfl_report_end(session_, nullptr, nullptr);
+  bool has_lost_module = false;
+  const auto note_loss = [](Dwfl_Module*, void*, const char*, Dwarf_Addr, void* flag) {
+    *static_cast<bool*>(flag) = true;
+    return 0;
+  };
+  dwfl_report_end(session_, note_loss, &has_lost_module);
+  // The unwinder borrows its description of the processor from the first module that it saw.
+  if (has_lost_module && dwfl_pid(session_) >= 0) {
+    dwfl_end(std::exchange(session_, nullptr));
+    read_modules(thread);
+  }
 }
 
 Place Symbols::place_of(pid_t thread, std::uint64_t address) {

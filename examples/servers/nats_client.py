@@ -37,7 +37,8 @@ def execute(function: str, key: str, arguments: list) -> list:
 
 
 if sys.argv[1:] == ["create"]:
-    request("$JS.API.STREAM.CREATE.log", {"name": "log", "subjects": ["log.*"], "storage": "file"})
+    request("$JS.API.STREAM.CREATE.log", {"name": "log", "subjects": ["log.*"], "storage": "file",
+                                          "num_replicas": int(os.environ.get("REPLICAS", 1))})
     sys.exit()
 for operation in map(json.loads, sys.stdin):
     try:

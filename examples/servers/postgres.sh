@@ -1,7 +1,8 @@
 # One node of PostgreSQL for `plumbline real --server`. It needs Debian's postgresql and
 # python3-psycopg2. ISOLATION is serializable, repeatable read or read committed.
+# POSTGRES_BIN names the folder of another build.
 
-PATH=$(ls -dv /usr/lib/postgresql/*/bin | tail -n 1):$PATH
+PATH=${POSTGRES_BIN:-$(ls -dv /usr/lib/postgresql/*/bin | tail -n 1)}:$PATH
 AS_POSTGRES="setpriv --reuid postgres --regid postgres --clear-groups"
 
 setup() {

@@ -29,7 +29,7 @@ def configure(text: str) -> str:
 def start(command: str, is_ready: Callable[[], object]) -> int:
     """Starts a server in $DATA, and returns its process once `is_ready` is true."""
     server = os.posix_spawnp("sh", ["sh", "-c", f'cd "$DATA" && exec {command} >&2'], os.environ)
-    for attempt in range(20):
+    for attempt in range(30):
         time.sleep(0.05 * (attempt + 1))
         if os.waitpid(server, os.WNOHANG)[0]:
             sys.exit("the server does not start")

@@ -1,0 +1,49 @@
+"""The folders of examples/findings: findings_test.py PROGRAMS [CLASS].
+
+Most need programs that the tests do not install. Debian's etcd runs the steps of one."""
+
+import json
+import re
+import shutil
+import unittest
+
+from support import ROOT, Place, given, main
+from support.containers import require_hosts
+
+FINDINGS = ROOT / "examples/findings"
+
+
+class Folders(unittest.TestCase):
+    def test_the_page_lists_each_finding(self):
+        page = (ROOT / "docs/testing/findings.md").read_text("utf-8")
+        self.assertEqual(set(re.findall(r"examples/findings/([\w-]+)/README.md", page)),
+                         {file.parent.name for file in FINDINGS.glob("*-*/README.md")})
+
+    def test_each_saved_run_has_its_files_and_nothing_of_the_machine_that_made_it(self):
+        runs = list(FINDINGS.glob("*/run.json"))
+        self.assertTrue(runs)
+        for run in runs:
+            with self.subTest(run.parent.name):
+                self.assertTrue((run.parent / "README.md").exists())
+                self.assertNotRegex(run.read_text("utf-8"), "/(work|root|home)/")
+                for name in json.loads(run.read_bytes())["scenario"]["program"]["files"]:
+                    self.assertTrue(any((folder / name).exists() for folder in run.parents), name)
+
+
+class Etcd(unittest.TestCase):
+    def test_the_search_finds_the_write_of_a_failed_transaction(self):
+        require_hosts(given.programs / "plumbline")
+        with Place() as place:
+            place.environment["PLUMBLINE"] = str(place.programs / "plumbline")
+            self.assertTrue(shutil.which("etcd"), "install etcd-server")
+            version = place.run("etcd", "--version", text=True).stdout
+            if not re.search(r"Version: 3\.[45]\.", version):
+                self.skipTest("a later etcd may have the fix")
+            ran = place.run(FINDINGS / "servers/search", "etcd-transaction/steps.py", "--jobs=1",
+                            "--max-failures=1", "--time-budget=0", text=True, timeout=None)
+        self.assertEqual(ran.returncode, 1, ran.stdout + ran.stderr)
+        self.assertIn("the key of the failed transaction has appeared", ran.stdout)
+
+
+if __name__ == "__main__":
+    main("programs")

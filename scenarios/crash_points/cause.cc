@@ -108,9 +108,12 @@ class Search {
     for (std::size_t i = point_; i-- > 0;) {
       const sim::FileCall& call = log_.calls()[i];
       if (call.file != file || call.kind == sim::FileCall::Kind::kSync) continue;
-      const bool overlaps =
-          call.is_mapped || (cause.lost_bytes && call.offset < cause.lost_bytes->to &&
-                             call.offset + call.size > cause.lost_bytes->from);
+      // A change of the size leaves the bytes before that size as they are.
+      const bool is_resize = call.kind == sim::FileCall::Kind::kResize;
+      const std::uint64_t from = is_resize ? call.size : call.offset;
+      const std::uint64_t to = is_resize ? UINT64_MAX : call.offset + call.size;
+      const bool overlaps = call.is_mapped || (cause.lost_bytes && from < cause.lost_bytes->to &&
+                                               to > cause.lost_bytes->from);
       if (overlaps || !cause.lost_write) cause.lost_write = i;
       if (overlaps) return;
     }

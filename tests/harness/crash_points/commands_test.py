@@ -80,6 +80,11 @@ class Bugs(Case):
         self.assertIn("sync between them", self.output)
         self.assertNotIn("no sync is missing", self.output)
 
+    def test_a_lost_header_is_blamed_on_its_write_and_not_on_a_later_growth(self):
+        self.crash("cd $DATA; echo head >new; truncate -s 8192 new; mv new file; sync .",
+                   "! [ -e $DATA/file ] || grep -qa head $DATA/file", code=1)
+        self.assertEqual(self.causes(), ["lost-write-of-new"], self.output)
+
     def test_stores_to_a_mapping_come_before_the_rename_of_their_file(self):
         self.write("work.py", "import mmap, os, sys\nos.chdir(os.environ['DATA'])\n"
                    "file = open('a/state', 'r+b')\nmmap.mmap(file.fileno(), 1)[:] = b'1'\n"

@@ -5,7 +5,7 @@
 READS_AT=any
 
 start() {
-  for host in $HOSTS; do routes="${routes:-} nats://$host:6222,"; done
+  for peer in $HOSTS; do routes="${routes:-} nats://$peer:6222,"; done
   cat >"$TMPDIR/server.conf" <<CONF
 server_name: n$NODE, listen: $HOST:4222, http: $HOST:8222
 jetstream {store_dir: "$DATA", sync_interval: always}

@@ -13,6 +13,7 @@ from support.program import given, main
 from support.waiting import SECONDS_MAX
 
 SEEDS = 3 * int(os.environ.get("PLUMBLINE_CASES", "1"))
+TRIES = 30
 
 
 class Conformance(Supervised):
@@ -55,20 +56,27 @@ class Conformance(Supervised):
         node.run(members=lambda: {"preempt": [next(seeds), 1_000_000]})
         return node
 
+    def compare_preempted(self, name, seed):
+        """Returns whether the seed has preempted the case in its own code."""
+        node = self.preempted(name, seed)
+        self.assertEqual((node.lines, node.last.get("text"), node.log()),
+                         (self.natively(name), EXITED, ""), f"seed {seed}")
+        modules = {place.partition("+")[0] for _, _, _, place, _ in node.preemptions}
+        self.assertFalse([one for one in modules if re.search("^0x|clock", one)], "the vDSO")
+        self.assertEqual(self.preempted(name, seed, strace=True).preemptions, node.preemptions,
+                         f"seed {seed}")
+        return given.cases.name in modules
+
     def test_single_steps_change_nothing_and_repeat(self):
+        """Most instructions of some cases are libc's, so a seed may preempt only there. Which
+        seeds do depends on the addresses of the build. A case then gets further seeds."""
         names = [line[:-1] for line in self.natively() if line.startswith("stepped_")]
         self.assertTrue(names)
-        for name, seed in itertools.product(names, range(SEEDS // 3)):
-            with self.subTest(name, seed=seed):
-                node = self.preempted(name, seed)
-                self.assertEqual((node.lines, node.last.get("text"), node.log()),
-                                 (self.natively(name), EXITED, ""))
-                modules = {place.partition("+")[0] for _, _, _, place, _ in node.preemptions}
-                self.assertIn(given.cases.name, modules)
-                self.assertFalse([one for one in modules if re.search("^0x|clock", one)],
-                                 "the vDSO")
-                self.assertEqual(self.preempted(name, seed, strace=True).preemptions,
-                                 node.preemptions)
+        for name, first in itertools.product(names, range(0, SEEDS // 3 * TRIES, TRIES)):
+            with self.subTest(name):
+                seeds = range(first, first + TRIES)
+                self.assertTrue(any(self.compare_preempted(name, seed) for seed in seeds),
+                                f"none of {seeds} has preempted the case's own code")
 
 
 main("supervise", "cases")

@@ -123,7 +123,8 @@ std::optional<Space::ClaimId> Space::admit(const Facts& facts, std::uint64_t byt
   if (facts.now >= refused_until_ || (fits && bytes >= minus(wanted_, segment_bytes_)))
     end_refusal();
   if (fits) {
-    if (has_reserve && (taking_ != 0 || bytes > minus(room_for_snapshot(facts.free), held_)))
+    // A reserve that is growing counts with its new size.
+    if (has_reserve && bytes > minus(room_for_snapshot(facts.free), std::max(held_, taking_)))
       state_ = State::kReleasing;
     return claim(bytes + segment_bytes_);
   }

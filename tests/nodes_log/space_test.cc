@@ -57,6 +57,14 @@ TEST_F(SpaceOfNode, FailureWhileTheReserveIsTakenReleasesItAgain) {
   EXPECT_TRUE(measure(0).releases);
 }
 
+TEST_F(SpaceOfNode, SnapshotThatArrivesWhileTheReserveGrowsBorrowsItOnlyIfItMust) {
+  EXPECT_EQ(space_.measure({.now = now_, .free = 500, .state_bytes = 180}).take, 200U);
+  ASSERT_TRUE(space_.admit(facts(500), 300));
+  EXPECT_FALSE(space_.is_full());
+  ASSERT_TRUE(space_.admit(facts(500), 100)) << "it would fit beside the former reserve";
+  EXPECT_EQ(space_.state(), Space::State::kReleasing);
+}
+
 TEST_F(SpaceOfNode, SnapshotBorrowsTheReserveUntilItHasArrived) {
   const std::optional<Space::ClaimId> claim = space_.admit(facts(50), 140);
   ASSERT_TRUE(claim);

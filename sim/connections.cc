@@ -241,12 +241,19 @@ Status Connections::write(Yield& yield, const Shared& connection, int side, Byte
   PLUMB_ASSERT(!end.finished, "written after finish_writing()");
   if (!alive(end.owner)) return Errc::kCrashed;
   if (side == 0 && !end.broken) intercept_call(connection);
+  return yield.run_steps([&] { return write_or_rest(yield, connection, side, bytes); });
+}
+
+Status Connections::write_or_rest(Yield& yield, const Shared& connection, int side,
+                                  BytesView& bytes) {
+  ConnectionEnd& end = connection->ends[side];
+  if (!alive(end.owner)) return Errc::kCrashed;
   const std::uint64_t window = engine_.options.stream_window_bytes;
   while (!bytes.empty() && !end.broken) {
     if (end.outstanding >= window) {
-      end.writers.push_back(yield.waker());
-      yield.suspend();
-      continue;
+      std::erase_if(end.writers, [](const fiber::Waker& one) { return !one.is_pending(); });
+      end.writers.push_back(yield.rest());
+      return {};
     }
     const std::size_t room =
         std::min<std::uint64_t>({bytes.size(), window - end.outstanding, kChunkBytesMax});

@@ -63,7 +63,7 @@ struct ConnectionEnd {
   UniqueFunction<void()> on_acknowledgement;  // also for one that acknowledges nothing new
   // Set if the kill of its node has closed the socket in good order, and not with a reset.
   struct Orphan {
-    Bytes unsent;  // the kernel still sends these
+    Bytes unsent;            // the kernel still sends these
     std::uint64_t read = 0;  // any further byte from the peer gets a reset
   };
   std::optional<Orphan> orphan;
@@ -107,6 +107,9 @@ class Connections {
                                    std::span<char> into);
   Status write(Yield& yield, const std::shared_ptr<Connection>& connection, int side,
                BytesView bytes);
+  // Removes from `bytes` what it has sent.
+  Status write_or_rest(Yield& yield, const std::shared_ptr<Connection>& connection, int side,
+                       BytesView& bytes);
   void finish_writing(const std::shared_ptr<Connection>& connection, int side);
   void reset(const std::shared_ptr<Connection>& connection, int side);
   // For a socket: asks the peer's machine to acknowledge all that was sent. The answer may be a

@@ -1,6 +1,7 @@
 #include "sim/runtime.h"
 
 #include "nodes/world/memory_budget.h"
+#include "sim/connection_threads.h"
 #include "sim/disk.h"
 #include "sim/trace_details.h"
 #include "sim/workers.h"
@@ -108,7 +109,11 @@ Runtime::Runtime(Engine& engine, Net& net, Connections& connections, Machine& ma
       disk_(std::make_unique<SimDisk>(engine, machine)),
       workers_(std::make_unique<SimWorkers>(engine, machine)),
       world_{machine.id, machine.incarnation, *this, *this, *this, *this, *disk_,
-             *this,      *workers_,           *this} {}
+             *this,      *workers_,           *this} {
+  if (engine.options.connection_threads == 0) return;
+  connection_threads_ = std::make_unique<SimConnectionThreads>(engine, machine, world_.tasks);
+  world_.connection_threads = connection_threads_.get();
+}
 
 Runtime::~Runtime() = default;
 
@@ -133,7 +138,10 @@ void Runtime::stop() {
   scheduler_.freeze();
 }
 
-void Runtime::unwind() { scheduler_.end_all(); }
+void Runtime::unwind() {
+  scheduler_.end_all();
+  if (connection_threads_) connection_threads_->end_loans();
+}
 
 void Runtime::drop_callbacks() {
   const Receiver dropped = std::move(receiver_);

@@ -15,6 +15,7 @@
 
 namespace plumbline::sim {
 
+class SimConnectionThreads;
 class SimDisk;
 class SimWorkers;
 
@@ -155,6 +156,7 @@ class Runtime final : private Clock,
   Timers timers_;
   std::unique_ptr<SimDisk> disk_;
   std::unique_ptr<SimWorkers> workers_;
+  std::unique_ptr<SimConnectionThreads> connection_threads_;  // may be null
   Receiver receiver_;
   CloseHandler close_handler_;
   UniqueFunction<void()> resume_handler_;

@@ -82,6 +82,7 @@ struct Options {
   std::size_t stack_bytes = 256 * 1024;  // of each fiber; rounded up to whole pages
   // sim/tripwire answers calls of libc for random numbers and the time, from the node's ports.
   bool serve_libc = false;
+  std::size_t connection_threads = 0;  // of each node
 };
 
 }  // namespace plumbline::sim

@@ -4,12 +4,13 @@
 #include <functional>
 #include <memory>
 
+#include "nodes/fiber/connection_threads.h"
 #include "sim/connections.h"
 #include "sim/machine.h"
 
 namespace plumbline::sim {
 
-class SimStream : public Stream {
+class SimStream : public Stream, public MovableStream {
  public:
   SimStream(Connections& connections, std::shared_ptr<Connection> connection, int side)
       : connections_(connections), connection_(std::move(connection)), side_(side) {
@@ -28,6 +29,16 @@ class SimStream : public Stream {
   }
   void finish_writing() override { connections_.finish_writing(connection_, side_); }
   void reset() override { connections_.reset(connection_, side_); }
+
+  bool can_leave() const override { return true; }
+  void leave() override { std::exchange(end().reader, {}).wake(); }
+  void join(ThreadNumber) override {}
+  Status write_or_rest(Yield& yield, Bytes& bytes) override {
+    BytesView rest = bytes;
+    Status written = connections_.write_or_rest(yield, connection_, side_, rest);
+    bytes.erase(0, bytes.size() - rest.size());
+    return written;
+  }
 
   void probe() { connections_.probe(connection_, side_); }
 

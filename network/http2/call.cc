@@ -16,20 +16,25 @@ std::optional<Bytes> Call::read(Yield& yield) {
 
 std::optional<Bytes> Call::read_or_rest(Yield& yield) {
   state_->room = nullptr;
-  if (!state_->over) connection_->session().release_taken(state_->id);
+  if (std::exchange(state_->holds_taken, false) && !state_->over)
+    connection_->release_taken(state_->id);
   std::optional<Received> message = state_->messages.pop_or_rest(yield);
   state_->is_awaited = yield.rests();
   if (!message) return std::nullopt;
   state_->room = std::move(message->room);
-  if (!state_->over) {
-    connection_->session().taken(state_->id, message->bytes.size());
+  // After a short last message, the session has no window to open and no memory to free.
+  const bool is_done = state_->messages.closed() && state_->messages.empty() &&
+                       message->bytes.size() + kPrefixBytes <= kCallBufferBytes;
+  if (!state_->over && !is_done) {
+    state_->holds_taken = true;
+    connection_->taken(state_->id, message->bytes.size());
     connection_->update();
   }
   if (state_->on_message != nullptr) (*state_->on_message)(state_->metadata);
   if (!message->is_compressed) return std::move(message->bytes);
   GrpcStatus status = decompress(yield, message->bytes);
   if (status.ok()) return std::move(message->bytes);
-  connection_->session().abort(state_->id, std::move(status));
+  connection_->abort(state_->id, std::move(status));
   connection_->update();
   while (state_->messages.try_pop()) continue;
   return std::nullopt;
@@ -39,7 +44,7 @@ std::optional<Bytes> Call::read_or_rest(Yield& yield) {
 // because it may hold some of the same share.
 GrpcStatus Call::decompress(Yield& yield, Bytes& message) {
   const std::size_t size = size_in_gzip(message);
-  if (const std::size_t most = connection_->session().limits().message_bytes; size > most) {
+  if (const std::size_t most = connection_->limits().message_bytes; size > most) {
     return {GrpcCode::kResourceExhausted, "received a message of " + std::to_string(size) +
                                               " bytes after decompression; the limit is " +
                                               std::to_string(most)};
@@ -59,13 +64,13 @@ GrpcStatus Call::decompress(Yield& yield, Bytes& message) {
 }
 
 void Call::wait_until_writable(Yield& yield) {
-  if (state_->over || !connection_->session().is_full(state_->id)) return;
+  if (state_->over || !connection_->is_full(*state_)) return;
   const auto wait = connection_->wait_for_client(yield, state_->id, Stall::kReading);
   yield.run_steps([&] { return rest_until_writable(yield); });
 }
 
 bool Call::rest_until_writable(Yield& yield) {
-  const bool is_full = !state_->over && connection_->session().is_full(state_->id);
+  const bool is_full = !state_->over && connection_->is_full(*state_);
   if (is_full) state_->writable.rest(yield);
   return is_full;
 }
@@ -76,8 +81,7 @@ bool Call::rest_until_over(Yield& yield) {
 }
 
 bool Call::needs_room(std::size_t bytes) const {
-  return connection_->is_server() &&
-         connection_->session().unread(state_->id) + bytes > kCallBufferBytes;
+  return connection_->is_server() && connection_->unread(*state_) + bytes > kCallBufferBytes;
 }
 
 Room Call::wait_for_room(Yield& yield, std::size_t bytes) {
@@ -110,8 +114,12 @@ bool Call::write(Yield& yield, Bytes message) { return write(yield, std::move(me
 bool Call::write(Yield& yield, Bytes message, Room room) {
   room = room_to_write(yield, message.size(), std::move(room));
   if (state_->over) return false;
-  connection_->session().send_piece(state_->id, {{message_prefix(message.size())}});
-  connection_->session().send_piece(state_->id, {{std::move(message), std::move(room)}});
+  if (room) {
+    connection_->send_piece(*state_, {{message_prefix(message.size())}});
+    connection_->send_piece(*state_, {{std::move(message), std::move(room)}});
+  } else {
+    connection_->send(*state_, std::move(message));
+  }
   connection_->update();
   return true;
 }
@@ -123,7 +131,7 @@ bool Call::write_part(Yield& yield, SharedBytes part) {
   if (!part->room && needs_room(part->bytes.size())) {
     room = connection_->memory().count(MemoryUse::kAnswer, part->bytes.size());
   }
-  connection_->session().send_piece(state_->id, {{.room = std::move(room)}, std::move(part)});
+  connection_->send_piece(*state_, {{.room = std::move(room)}, std::move(part)});
   connection_->update();
   return true;
 }
@@ -140,9 +148,9 @@ bool Call::write_shared(Yield& yield, std::vector<SharedBytes> parts) {
   }
   const Room room =
       needs_room(uncounted) ? connection_->memory().count(MemoryUse::kAnswer, uncounted) : nullptr;
-  Session& session = connection_->session();
-  session.send_piece(state_->id, {{message_prefix(length)}});
-  for (SharedBytes& part : parts) session.send_piece(state_->id, {{.room = room}, std::move(part)});
+  connection_->send_piece(*state_, {{message_prefix(length)}});
+  for (SharedBytes& part : parts)
+    connection_->send_piece(*state_, {{.room = room}, std::move(part)});
   connection_->update();
   return true;
 }

@@ -75,6 +75,8 @@ class Call {
     Instant deadline = Instant::never();
     Metadata metadata;
     fiber::Channel<Received> messages;  // closed after the last
+    bool holds_taken = false;           // the session counts the message that was read last
+    std::size_t unread = 0;             // of its messages, while the session is on another thread
     bool is_awaited = false;            // a task waits for a message
     fiber::Event writable;
     bool over = false;

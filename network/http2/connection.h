@@ -9,13 +9,20 @@
 #include "nodes/world/clients.h"
 #include "nodes/world/world.h"
 
+namespace plumbline {
+class LendableStream;
+}
+
 namespace plumbline::http2 {
+
+class SessionLoan;
 
 // Marks both ends of a connection within one node.
 class LocalStream : public Stream {};
 
 // A session on a stream, in two tasks that read and write. They rest while they have nothing to
-// do, and end with the connection.
+// do, and end with the connection. They also rest while a connection thread has the session and the
+// stream of a server (session_loan.h).
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   using OnCall = UniqueFunction<void(Call)>;
@@ -26,9 +33,28 @@ class Connection : public std::enable_shared_from_this<Connection> {
                                           OnCall on_call = {},
                                           std::unique_ptr<ClientPlace> place = {});
 
-  // Call update() after each use, which carries out what the session asks for.
-  Session& session() { return session_; }
+  // Call update() after each use, which carries out what the session asks for. A server's session
+  // may be on another thread, so its calls use the functions below instead.
+  Session& session();
   void update();
+
+  // As the functions of Session; call update() after them. A call is over at once after the last
+  // three, wherever the session is.
+  const Limits& limits() const { return session_.limits(); }
+  void respond(CallId id, const Metadata& metadata);
+  void taken(CallId id, std::size_t message_bytes);
+  void release_taken(CallId id);
+  void send(Call::State& call, Bytes message);
+  void send_piece(Call::State& call, Piece piece);
+  bool is_full(const Call::State& call) const { return unread(call) > limits().unread_bytes; }
+  std::size_t unread(const Call::State& call) const;
+  std::size_t unread() const;
+  std::uint64_t sent() const;
+  void refuse_further_calls();
+  void finish(CallId id, GrpcStatus status);
+  void abort(CallId id, GrpcStatus status);
+  void end_stalled(CallId id, Stall stall);
+
   MemoryBudget& memory() { return *memory_of(world_); }
   Workers& workers() { return world_.workers; }
   std::size_t calls() const { return calls_.size(); }
@@ -50,10 +76,21 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool wait_until_read(Yield& yield, std::size_t bytes, Instant deadline);
 
  private:
+  friend class SessionLoan;
+
   Connection(World& world, Session::Side side, const Limits& limits, std::unique_ptr<Stream> stream,
              OnCall on_call, std::unique_ptr<ClientPlace> place);
 
   void use_memory();
+  SessionMemory memory_on_loop();
+  std::shared_ptr<void> wait_for_stalled(Stall stall, UniqueFunction<void()> end);
+  void report(Stall stall);
+  template <class Command>
+  void run(Command command);
+  void lend_if_busy();
+  void take_back();
+  void count_sent(CallId id, std::size_t bytes);
+  void note_if_idle();
   void read_stream(Yield& yield);
   bool write(Yield& yield, BytesView bytes);
   void write_stream(Yield& yield);
@@ -68,6 +105,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const std::unique_ptr<ClientPlace> place_;
   OnCall on_call_;
   std::unique_ptr<Stream> stream_;
+  LendableStream* const lendable_;  // null if the stream stays on the loop
+  SessionLoan* loan_ = nullptr;
+  std::shared_ptr<CallRooms> rooms_;  // null if messages do not count
   Session session_;
   std::map<CallId, std::shared_ptr<Call::State>> calls_;
   fiber::Event output_;  // there may be something to write

@@ -19,7 +19,7 @@ const trace::Probe kCallWaited{"clients.call_waited_for_stack", trace::Probe::Ne
 }  // namespace
 
 void ServerCall::respond_with(const Metadata& metadata) {
-  connection_->session().respond(state_->id, metadata);
+  connection_->respond(state_->id, metadata);
 }
 
 void ServerCall::set_metadata(const std::string& name, std::string value) {
@@ -29,13 +29,12 @@ void ServerCall::set_metadata(const std::string& name, std::string value) {
 
 void ServerCall::finish(GrpcStatus status) {
   if (over()) return;
-  connection_->session().finish(state_->id, std::move(status));
-  connection_->end(state_->id);
+  connection_->finish(state_->id, std::move(status));
   connection_->update();
 }
 
 void ServerCall::drop() {
-  connection_->session().end_stalled(state_->id, Stall::kReading);
+  connection_->end_stalled(state_->id, Stall::kReading);
   connection_->update();
 }
 
@@ -140,7 +139,7 @@ GrpcStatus Server::admit(ServerCall& call, const OfferedMethod* method) {
   ClientPlace* const place = call.connection_->place();
   if (place == nullptr) return {};
   if (auto why = place->refusal(); why && call.method() != "/grpc.health.v1.Health/Check") {
-    call.connection_->session().shut_down();
+    call.connection_->refuse_further_calls();
     return {GrpcCode::kUnavailable, std::move(*why)};
   }
   const std::size_t most = memory_of(world_)->calls_max();
@@ -177,13 +176,13 @@ void Server::run(Yield& yield, Turn& turn) {
 
 GrpcStatus Server::answer(Yield& yield, ServerCall& call, Method& method) {
   Connection& connection = *call.connection_;
-  while (!call.over() && connection.session().unread() > options_.unread_bytes) {
-    const std::uint64_t sent = connection.session().sent();
+  while (!call.over() && connection.unread() > options_.unread_bytes) {
+    const std::uint64_t sent = connection.sent();
     const Instant patience = world_.clock.now() + options_.unread_wait;
     if (connection.wait_until_read(yield, options_.unread_bytes, patience)) break;
     // A local caller reads as soon as it has room.
     const bool is_local = dynamic_cast<const LocalStream*>(&call.stream()) != nullptr;
-    if (is_local || connection.session().sent() != sent) continue;
+    if (is_local || connection.sent() != sent) continue;
     return {GrpcCode::kResourceExhausted,
             "the client has not read the answers to its earlier calls on this connection"};
   }

@@ -276,6 +276,7 @@ void Session::count_sent(Call& call, std::size_t bytes) {
   unread_ -= bytes;
   sent_ += bytes;
   call.reading_stall = nullptr;
+  if (memory_.note_sent && !call.over && bytes != 0) memory_.note_sent(call.id, bytes);
   if (full && call.unread <= limits_.unread_bytes && !call.over) {
     events_.push_back({.kind = Event::Kind::kWritable, .call = call.id});
   }
@@ -311,7 +312,8 @@ void Session::retire(Call& call) {
   if (asking_ == call.id) asking_ = 0;
   // An assignment would keep the buffer.
   [[maybe_unused]] const MessageReader dropped = std::exchange(call.reader, MessageReader(0));
-  call.early = call.room = nullptr;
+  call.has_early = false;
+  if (std::exchange(call.is_in_rooms, false)) memory_.rooms->release(call.id);
   call.sending_stall = nullptr;
   reserved_ -= std::exchange(call.reserved, 0);
   reserve_long_messages();

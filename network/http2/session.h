@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "network/http2/call_rooms.h"
 #include "network/http2/message_reader.h"
 #include "network/http2/rate_limit.h"
 #include "network/http2/status.h"
@@ -53,6 +54,11 @@ struct SessionMemory {
   // A server holds the result while a call makes no progress. The owner may call `end` meanwhile.
   // See nodes/world/client_wait.h.
   std::function<std::shared_ptr<void>(Stall, UniqueFunction<void()> end)> note_stall = {};
+  // If present, these two replace `budget` with `use` and `wake`, and `note_stall`. The owner then
+  // calls Session::end_stalled() itself.
+  std::shared_ptr<CallRooms> rooms = {};
+  std::function<std::shared_ptr<void>(CallId, Stall)> note_stall_of_call = {};
+  std::function<void(CallId, std::size_t bytes)> note_sent = {};  // by a call that is not over
 };
 
 GrpcStatus no_memory_for_request();
@@ -64,8 +70,6 @@ struct Piece {
 
   BytesView bytes() const { return shared ? shared->bytes : own.bytes; }
 };
-
-using CallId = std::int32_t;  // HTTP/2's stream identifier
 
 // What the peer has done, or what has become of a call.
 struct Event {
@@ -104,8 +108,10 @@ class Session {
 
   // -- The connection.
   const Limits& limits() const { return limits_; }
-  // Before the first receive().
-  void use_memory(SessionMemory memory) { memory_ = std::move(memory); }
+  // Before the first receive(), or when can_move().
+  void use_memory(SessionMemory memory);
+  // No message waits to be sent or for room, so the session holds nothing of its owner's thread.
+  bool can_move() const { return unread_ == 0 && asking_ == 0 && events_.empty(); }
   // False while all calls wait for room, and further bytes would take scarce memory.
   bool wants_input() const;
   // A long message waits for the budget, and later ones would wait after it.
@@ -194,10 +200,10 @@ class Session {
   void retire(Call& call);
 
   // The budget of memory.
-  bool serves_client() const { return side_ == Side::kServer && memory_.budget; }
+  bool serves_client() const { return side_ == Side::kServer && memory_.rooms; }
   // Counts what has arrived outside a long message. False when there is no room.
   bool count_early(Call& call);
-  static void shrink_early(Call& call);
+  void shrink_early(Call& call);
   // For a long message. False while it has to wait.
   bool ask_for_room(Call& call);
   void check_stalls_soon();

@@ -49,8 +49,8 @@ struct Session::Call {
   bool finished = false;  // nothing will be added to the queue
 
   std::size_t in_use = 0;        // the short message that was taken last
-  Room early;                    // for `untaken` and `in_use`
-  Room room;                     // for the long message, until it is complete
+  bool has_early = false;        // room for `untaken` and `in_use`
+  bool is_in_rooms = false;      // SessionMemory::rooms knows it
   Duration unfinished_for = {};  // since bytes of a message arrived
   // From SessionMemory::note_stall, until further bytes arrive or leave.
   std::shared_ptr<void> sending_stall;

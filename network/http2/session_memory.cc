@@ -15,22 +15,31 @@ GrpcStatus no_memory_for_request() {
                   "or raise --memory-mib-max")};
 }
 
+// The next check notes each stall again.
+void Session::use_memory(SessionMemory memory) {
+  for (const auto& [id, call] : calls_) call->reading_stall = call->sending_stall = nullptr;
+  memory_ = std::move(memory);
+  if (memory_.budget && !memory_.rooms)
+    memory_.rooms = std::make_shared<BudgetRooms>(memory_.budget, memory_.use, memory_.wake);
+  if (!memory_.note_stall || memory_.note_stall_of_call) return;
+  memory_.note_stall_of_call = [this](CallId id, Stall stall) {
+    return memory_.note_stall(stall, [this, id, stall] { end_stalled(id, stall); });
+  };
+}
+
 // Flow control cannot hold these bytes back, because each call begins with an open window. Nor can
 // the server stop reading: the messages that have room share the connection.
 bool Session::count_early(Call& call) {
-  if (!serves_client()) return true;
-  call.early = nullptr;
   const std::size_t bytes = call.untaken + call.in_use;
-  if (bytes <= kCallBufferBytes) return true;
-  call.early = memory_.budget->try_take(MemoryUse::kEarly, bytes);
-  if (!call.early && call.reader.length() <= kShortBytes) {
-    call.early = memory_.budget->try_take(memory_.use, bytes);
-  }
-  return call.early != nullptr;
+  const bool needs_room = serves_client() && bytes > kCallBufferBytes;
+  if (!std::exchange(call.has_early, needs_room) && !needs_room) return true;
+  call.is_in_rooms = true;
+  return memory_.rooms->hold_early(call.id, needs_room ? bytes : 0,
+                                   call.reader.length() <= kShortBytes);
 }
 
 void Session::shrink_early(Call& call) {
-  if (call.early) call.early->resize(call.untaken + call.in_use);
+  if (call.has_early) memory_.rooms->shrink_early(call.id, call.untaken + call.in_use);
 }
 
 void Session::release_taken(CallId id) {
@@ -41,21 +50,17 @@ void Session::release_taken(CallId id) {
 }
 
 bool Session::ask_for_room(Call& call) {
-  if (!memory_.budget) return true;
-  // A relayed message is converted, so it exists twice for a while.
-  const std::size_t copies = memory_.use == MemoryUse::kRelayed ? 2 : 1;
-  if (!call.room) {
-    const std::size_t bytes =
-        call.reader.is_compressed() ? limits_.message_bytes : call.reader.length();
-    call.room = memory_.budget->ask(memory_.use, copies * bytes, memory_.wake);
-  }
-  asking_ = call.room->granted() ? 0 : call.id;
+  if (!memory_.rooms) return true;
+  const std::size_t bytes =
+      call.reader.is_compressed() ? limits_.message_bytes : call.reader.length();
+  call.is_in_rooms = true;
+  asking_ = memory_.rooms->ask(call.id, bytes) ? 0 : call.id;
   return asking_ == 0;
 }
 
 bool Session::wants_input() const {
   return asking_ == 0 || !serves_client() || waiting_.size() < calls_.size() || unread_ != 0 ||
-         !memory_.budget->is_short(MemoryUse::kEarly);
+         !memory_.rooms->is_early_short();
 }
 
 void Session::check_stalls_soon() {
@@ -66,8 +71,8 @@ void Session::check_stalls_soon() {
 void Session::check_stalls() {
   check_at_ = Instant::never();
   const auto note = [this](CallId id, Stall stall, bool has_stalled, std::shared_ptr<void>& noted) {
-    if (!has_stalled || !memory_.note_stall) return noted.reset();
-    if (!noted) noted = memory_.note_stall(stall, [this, id, stall] { end_stalled(id, stall); });
+    if (!has_stalled || !memory_.note_stall_of_call) return noted.reset();
+    if (!noted) noted = memory_.note_stall_of_call(id, stall);
   };
   const bool has_sent = std::exchange(checked_sent_, sent_) != sent_;
   for (const auto& [id, call] : calls_) {

@@ -142,11 +142,11 @@ void Session::read_data(Call& call, BytesView bytes) {
     std::optional<Bytes> message = call.reader.next(bytes);
     if (!call.arriving) call.untaken += before - bytes.size();
     if (!message) break;
-    call.arriving = false;
+    const bool has_room = std::exchange(call.arriving, false) && memory_.rooms;
     events_.push_back({.kind = Event::Kind::kMessage,
                        .call = call.id,
                        .message = std::move(*message),
-                       .room = std::exchange(call.room, nullptr),
+                       .room = has_room ? memory_.rooms->take(call.id) : nullptr,
                        .is_compressed = call.reader.is_compressed()});
   }
   if (!call.reader.problem().ok()) return abort(call.id, call.reader.problem());

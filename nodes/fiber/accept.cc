@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/fiber/lendable_stream.h"
 #include "nodes/world/memory_budget.h"
 #include "nodes/world/stream_origin.h"
 #include "nodes/world/time_limit.h"
@@ -48,9 +49,9 @@ void accept_clients(Yield& yield, World& world, Listener& listener, Clients& cli
       return world.tasks.halt("cannot accept a connection of a client: " +
                               stream.error().message());
     }
-    Stream& client = **stream;
     auto arrival = std::make_unique<Arrival>();
-    arrival->stream = std::move(*stream);
+    arrival->stream = LendableStream::wrap(world, std::move(*stream));
+    Stream& client = *arrival->stream;
     // Clients must not keep a follower from forwarding to this node.
     if (origin_of(client) != StreamOrigin::kNode) {
       arrival->place = clients.admit(world.clock.now(), [&client] { client.reset(); });

@@ -29,9 +29,9 @@ constexpr int kAdviseAfterElections = 5;
 
 Attendance::Attendance(World& world, NodeLog& log)
     : world_(world),
-      stamped_world_{world.self,    world.incarnation, world.clock,     world.tasks,
-                     *this,         world.streams,     world.disk,      world.random,
-                     world.workers, world.trace,       memory_of(world)},
+      stamped_world_{world.self,    world.incarnation, world.clock,      world.tasks,
+                     *this,         world.streams,     world.disk,       world.random,
+                     world.workers, world.trace,       memory_of(world), world.connection_threads},
       log_(log) {}
 
 witness::Witness::Local Attendance::local() const {

@@ -23,8 +23,9 @@ inline std::optional<Address> route_to(const Streams& streams, NodeId node) {
 
 // The same environment with other streams.
 inline World with_streams(const World& world, Streams& streams) {
-  return {world.self, world.incarnation, world.clock,   world.tasks, world.transport, streams,
-          world.disk, world.random,      world.workers, world.trace, world.memory};
+  return {world.self,      world.incarnation, world.clock,  world.tasks,
+          world.transport, streams,           world.disk,   world.random,
+          world.workers,   world.trace,       world.memory, world.connection_threads};
 }
 
 }  // namespace plumbline

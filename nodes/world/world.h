@@ -14,6 +14,7 @@
 
 namespace plumbline {
 
+class ConnectionThreads;
 class MemoryBudget;
 
 // All that a node can use of its environment. Beside its configuration it receives nothing else,
@@ -32,6 +33,8 @@ struct World {
   trace::Sink& trace;
   // What the work for clients may hold at a time. Use it through nodes/world/memory_budget.h.
   std::shared_ptr<MemoryBudget> memory = {};
+  // Null: the node's own thread serves all connections. See nodes/fiber/connection_threads.h.
+  ConnectionThreads* connection_threads = nullptr;
 };
 
 // A node of a service. Its constructor must not suspend, and spawns the tasks that do the work. The

@@ -7,6 +7,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/world/memory_budget.h"
 #include "real/asio/clock.h"
+#include "real/asio/connection_threads.h"
 #include "real/asio/disk.h"
 #include "real/asio/life.h"
 #include "real/asio/loop.h"
@@ -50,13 +51,14 @@ struct AsioWorld::Parts {
   std::shared_ptr<Life> life;
   AsioClock clock;
   AsioTasks tasks;
+  std::unique_ptr<AsioConnectionThreads> connection_threads;  // may be null
   AsioStreams streams;
   TlsConnector tls_streams{streams};
   AsioRandom random;
   std::unique_ptr<AsioTransport> transport;
   std::unique_ptr<Disk> disk;
   AsioDisk* directory = nullptr;  // the same, unless the world has none
-  AsioWorkers workers;  // ends first: its threads use the others
+  AsioWorkers workers;            // ends first: its threads use the others
   std::unique_ptr<fiber::StackPool> own_stacks;
   std::optional<World> world;
   std::optional<World> tls_world;
@@ -108,11 +110,16 @@ Status AsioWorld::Parts::open_ports(trace::Sink& trace) {
     directory = root->get();
     disk = std::move(*root);
   }
-  world.emplace(World{options.self, options.incarnation, clock, tasks, *transport, streams, *disk,
-                      random, workers, trace,
-                      std::make_shared<MemoryBudget>(default_memory_budget())});
+  if (options.connection_threads) {
+    auto threads = AsioConnectionThreads::start(*options.connection_threads, life, clock);
+    if (!threads) return threads.error();
+    connection_threads = std::move(*threads);
+  }
+  world.emplace(World{
+      options.self, options.incarnation, clock, tasks, *transport, streams, *disk, random, workers,
+      trace, std::make_shared<MemoryBudget>(default_memory_budget()), connection_threads.get()});
   tls_world.emplace(World{options.self, options.incarnation, clock, tasks, *transport, tls_streams,
-                          *disk, random, workers, trace, world->memory});
+                          *disk, random, workers, trace, world->memory, connection_threads.get()});
   return {};
 }
 
@@ -131,6 +138,7 @@ void AsioWorld::Parts::watch_directory(Yield& yield) {
 // one.
 void AsioWorld::Parts::ended(AsioTasks::End how, const std::string& reason) {
   transport->close();
+  if (connection_threads) connection_threads->stop();
   if (how == AsioTasks::End::kRestart && options.on_restart) return options.on_restart(reason);
   if (options.on_halt) return options.on_halt(reason);
   print_halt(options.self, reason);
@@ -168,7 +176,9 @@ void AsioWorld::start(Factory factory) {
 Node* AsioWorld::node() { return parts_->node.get(); }
 
 void AsioWorld::stop() {
+  if (parts_->connection_threads) parts_->connection_threads->stop();
   parts_->life->end();
+  if (parts_->connection_threads) parts_->connection_threads->end_loans();
   parts_->transport->close();
   parts_->tasks.close();
   parts_->node.reset();

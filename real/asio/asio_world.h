@@ -46,10 +46,12 @@ struct AsioWorldOptions {
   std::function<std::uint64_t()> store = {};
   std::function<void(NodeId peer, bool has_store)> greeted = {};
   std::string kind = {};
+  // They serve its clients' connections while it is busy. Absent: World has no such port.
+  std::optional<std::size_t> connection_threads = {};
 };
 
 // One node on real sockets, files and clocks. A process may hold several, also on one loop; each is
-// single-threaded.
+// single-threaded, except for its workers and connection threads.
 //
 // Life cycle: open, then start (or spawn tasks on world() directly), then stop, which ends the node
 // at an instant as a kill would: fibers unwind where they wait, connections break, files keep what

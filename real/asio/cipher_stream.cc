@@ -154,6 +154,18 @@ Status CipherStream::write(Yield& yield, BytesView bytes) {
   return written;
 }
 
+Status CipherStream::write_or_rest(Yield& yield, Bytes& bytes) {
+  if (failure_) return *failure_;
+  if (!bytes.empty()) {
+    PLUMB_ASSERT(unsent_.empty(), "the caller has not completed its last write");
+    if (Status encrypted = cipher_->write(std::exchange(bytes, {})); !encrypted) return encrypted;
+    unsent_ = cipher_->take_output();
+  }
+  Status written = inner_->write_or_rest(yield, unsent_);
+  if (!yield.rests()) Bytes().swap(unsent_);
+  return written;
+}
+
 void CipherStream::finish_writing() {
   if (!std::exchange(has_finished_, true) && is_established_ && !failure_) send_end();
 }
@@ -174,7 +186,9 @@ std::string CipherStream::peer_name() const {
 }
 
 Error CipherStream::fail(const std::string& reason) {
-  ciphers_->report(peer_.side, peer_.address, reason);
+  inner_->call_on_loop([ciphers = ciphers_, peer = peer_, reason] {
+    ciphers->report(peer.side, peer.address, reason);
+  });
   return failure_.emplace(Error{Errc::kReset, "TLS with " + text_of(peer_.address) + ": " + reason,
                                 /*by_system=*/true, Error::Reason::kTls});
 }

@@ -34,7 +34,7 @@ struct Handshakes {
 //
 // The first call that suspends makes the handshake, so a listener never waits for one. It breaks
 // the connection if that takes more than 10 s.
-class CipherStream : public CertifiedStream, public KnowsOrigin {
+class CipherStream : public CertifiedStream, public KnowsOrigin, public MovableStream {
  public:
   struct Peer {
     Ciphers::Side side = Ciphers::Side::kAccepting;  // of this end
@@ -57,6 +57,12 @@ class CipherStream : public CertifiedStream, public KnowsOrigin {
   void reset() override;
   std::string peer_name() const override;
   StreamOrigin origin() const override { return inner_->origin(); }
+
+  // The handshake stays on the loop, and so do the node's certificates and their reloads.
+  bool can_leave() const override { return is_established_ && !failure_ && inner_->can_leave(); }
+  void leave() override { inner_->leave(); }
+  void join(ThreadNumber thread) override { inner_->join(thread); }
+  Status write_or_rest(Yield& yield, Bytes& bytes) override;
 
  private:
   // These and receive() may rest.
@@ -81,6 +87,7 @@ class CipherStream : public CertifiedStream, public KnowsOrigin {
   fiber::Event handshake_ended_;  // a writer may end it while the reader rests
   bool awaits_peer_ = false;      // the handshake needs further bytes for its next step
   std::optional<Error> failure_;
+  Bytes unsent_;  // encrypted by write_or_rest()
   bool is_established_ = false;
   bool has_received_ = false;
   bool was_reset_ = false;

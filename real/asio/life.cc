@@ -18,6 +18,7 @@ Life::Life(boost::asio::io_context& loop, fiber::StackPool& stacks)
 void Life::pump_soon() {
   boost::asio::post(loop_, [life = shared_from_this()] {
     life->client_bytes_ = 0;
+    ++life->turns_;
     life->scheduler_.run_ready();
   });
 }

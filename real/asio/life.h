@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <vector>
 
 #include "nodes/fiber/fiber.h"
 
@@ -13,7 +14,7 @@ namespace plumbline::real {
 
 // What pending operations of the kernel and of other threads share with the node that began them. A
 // completion that finds its node dead wakes nobody; one that outlives the AsioWorld still finds
-// this. Only alive() may be called from other threads.
+// this. Only loop(), alive() and connection_thread() may be called from other threads.
 class Life : public std::enable_shared_from_this<Life> {
  public:
   // REQUIRES: made by std::make_shared; `stacks` lives until end() has returned.
@@ -29,6 +30,16 @@ class Life : public std::enable_shared_from_this<Life> {
   void count_client_bytes(std::size_t bytes);
   bool has_read_enough() const;
   void read_later(const fiber::Waker& reader);
+  // Each run of the ready fibers is a turn.
+  std::uint64_t turns() const { return turns_; }
+  // The same for each of the node's connection threads. REQUIRES: none of them runs while it is
+  // set.
+  void set_connection_threads(std::vector<std::shared_ptr<Life>> threads) {
+    threads_ = std::move(threads);
+  }
+  const std::shared_ptr<Life>& connection_thread(std::size_t number) const {
+    return threads_.at(number - 1);
+  }
   // Runs what is due on the loop, other fibers included, before this fiber goes on.
   void give_way(Yield& yield);
   // The node fell silent: no port has an effect any more, and no fiber runs on from its next wait.
@@ -44,6 +55,8 @@ class Life : public std::enable_shared_from_this<Life> {
   std::atomic<bool> alive_ = true;
   std::uint64_t stream_reads_ = 0;
   std::size_t client_bytes_ = 0;
+  std::uint64_t turns_ = 0;
+  std::vector<std::shared_ptr<Life>> threads_;
   std::deque<fiber::Waker> later_readers_;
   fiber::Scheduler scheduler_;
 };

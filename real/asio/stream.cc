@@ -1,6 +1,9 @@
 #include "real/asio/stream.h"
 
+#include <unistd.h>
+
 #include <boost/asio/buffer.hpp>
+#include <boost/asio/post.hpp>
 #include <utility>
 
 #include "nodes/base/assert.h"
@@ -85,6 +88,49 @@ Status AsioStream::write(Yield& yield, BytesView bytes) {
     yield.suspend();
   }
   return {};
+}
+
+Status AsioStream::write_or_rest(Yield& yield, Bytes& bytes) {
+  if (broken_) return Error{Errc::kReset, "write"};
+  error_code failed;
+  while (!bytes.empty() && !failed) bytes.erase(0, socket_.write_some(asio::buffer(bytes), failed));
+  if (!failed) return {};
+  if (!would_block(failed)) return broken("write", failed);
+  // Other events wake the task too, and must not leave a further wait behind each time.
+  std::shared_ptr<fiber::Waker> writer = resting_writer_.lock();
+  if (!writer) {
+    resting_writer_ = writer = std::make_shared<fiber::Waker>();
+    socket_.async_wait(Tcp::socket::wait_write,
+                       [life = life_, writer](error_code) { writer->wake(); });
+  }
+  *writer = yield.rest();
+  return {};
+}
+
+// This cancels the waits, which wakes their tasks.
+void AsioStream::leave() {
+  error_code ignored;
+  loose_socket_ = socket_.is_open() ? socket_.release(ignored) : -1;
+  resting_writer_.reset();
+  drained_ = has_waited_for_turn_ = false;
+}
+
+void AsioStream::join(ThreadNumber thread) {
+  life_ = thread == kLoop ? home_ : home_->connection_thread(thread);
+  socket_ = Tcp::socket(life_->loop());
+  if (loose_socket_ < 0) return;
+  error_code failed;
+  socket_.assign(Tcp::v4(), loose_socket_, failed);  // only calls on addresses use the protocol
+  if (failed) ::close(loose_socket_);
+  if (!failed) socket_.non_blocking(true, failed);
+  if (failed) reset();
+}
+
+void AsioStream::call_on_loop(UniqueFunction<void()> call) {
+  if (life_ == home_) return call();
+  asio::post(home_->loop(), [home = home_, call = std::move(call)]() mutable {
+    if (home->alive()) call();
+  });
 }
 
 void AsioStream::finish_writing() {

@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "nodes/fiber/connection_threads.h"
 #include "nodes/world/stream_origin.h"
 #include "nodes/world/streams.h"
 #include "real/asio/endpoints.h"
@@ -12,12 +13,12 @@ namespace plumbline::real {
 // One end of a TCP connection. It never hands a buffer to the loop: each call tries at once, and
 // when the kernel has nothing (or no room) the fiber waits for readiness. So a fiber may be unwound
 // at any wait, and no buffer of its stack is left behind in an operation.
-class AsioStream : public Stream, public KnowsOrigin {
+class AsioStream : public Stream, public KnowsOrigin, public MovableStream {
  public:
   // REQUIRES: `socket` is connected and went through prepare().
   AsioStream(std::shared_ptr<Life> life, Tcp::socket socket,
              StreamOrigin origin = StreamOrigin::kRemote)
-      : life_(std::move(life)), socket_(std::move(socket)), origin_(origin) {}
+      : home_(std::move(life)), life_(home_), socket_(std::move(socket)), origin_(origin) {}
   ~AsioStream() override;
 
   Result<std::size_t> read(Yield& yield, std::span<char> into) override {
@@ -28,6 +29,13 @@ class AsioStream : public Stream, public KnowsOrigin {
   void finish_writing() override;
   void reset() override;
   StreamOrigin origin() const override { return origin_; }
+
+  bool can_leave() const override { return !broken_ && socket_.is_open(); }
+  void leave() override;
+  void join(ThreadNumber thread) override;
+  Status write_or_rest(Yield& yield, Bytes& bytes) override;
+  // Makes the call on the node's loop: at once, unless another thread has this stream.
+  void call_on_loop(UniqueFunction<void()> call);
 
   // Finishes writing after as much of `last` as the kernel takes without a wait.
   void finish_writing_with(BytesView last);
@@ -40,8 +48,11 @@ class AsioStream : public Stream, public KnowsOrigin {
   void give_others_a_turn(Yield& yield);
   bool peer_finished();
 
-  std::shared_ptr<Life> life_;
+  const std::shared_ptr<Life> home_;  // of the node's loop
+  std::shared_ptr<Life> life_;        // of the thread that has this stream
   Tcp::socket socket_;
+  int loose_socket_ = -1;  // between leave() and join()
+  std::weak_ptr<fiber::Waker> resting_writer_;
   const StreamOrigin origin_;
   bool broken_ = false;  // stays so: the kernel reports a reset only once
   bool finished_writing_ = false;

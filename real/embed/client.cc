@@ -166,6 +166,7 @@ real::AsioWorldOptions Client::Parts::world_options(const real::DataDirectory& d
   result.notice = options.notice;
   result.store = [this] { return node == nullptr ? 0 : node->local().record().identity; };
   result.encryption = tls.encryption();
+  result.connection_threads = options.connection_threads;
   if (!options.peers_by_http && !options.make_carrier) result.listen = setup->listen_peers;
   const auto end = [this](const std::string& reason) {
     if (!halted) halted = Error{Errc::kCrashed, reason};

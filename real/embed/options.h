@@ -126,6 +126,8 @@ struct Options {
   // host:port for clients of the nodes that are to join. A ring that create_ring() has begun here
   // serves no key until a majority of them has joined.
   std::vector<std::string> listed = {};
+  // They serve the clients' connections while the node is busy. Handlers always run on its loop.
+  std::optional<std::size_t> connection_threads = {};
 };
 
 // As `plumbd init`: begins a ring in the empty directory of a stopped node, with its `backup` if it

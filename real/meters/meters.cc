@@ -124,8 +124,9 @@ class Meters::MeteredFile final : public File {
 Meters::Meters(const World& inner, std::string directory)
     : disk_(inner.disk),
       transport_(inner.transport),
-      world_{inner.self, inner.incarnation, inner.clock,   inner.tasks, *this,       inner.streams,
-             *this,      inner.random,      inner.workers, inner.trace, inner.memory},
+      world_{inner.self,    inner.incarnation, inner.clock,  inner.tasks,
+             *this,         inner.streams,     *this,        inner.random,
+             inner.workers, inner.trace,       inner.memory, inner.connection_threads},
       directory_(std::move(directory)) {}
 
 // A ring has its log in a subfolder.

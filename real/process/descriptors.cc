@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "real/asio/machine_cores.h"
 #include "real/asio/machine_memory.h"
 
 namespace plumbline::process {
@@ -48,6 +49,16 @@ std::uint64_t default_clients_max(std::optional<std::uint64_t> memory_mib) {
   std::uint64_t most = take_all_descriptors() / 8 * 7;  // the rest is mainly for tables
   if (budget != 0) most = std::min(most, budget / kConnectionBytes);
   return std::min(std::max(most, kUsualClients), descriptors_for_clients());
+}
+
+// The other half of the cores is for the loop and the engine. Three or four threads can keep the
+// loop busy with short requests; more help with TLS and with many watchers.
+std::size_t default_connection_threads() {
+  constexpr std::uint64_t kThreadsMax = 8;
+  // Each thread takes three of the node's own descriptors, which are few under a low limit.
+  constexpr std::uint64_t kDescriptorsForThread = 128;
+  return std::min({std::uint64_t{real::usable_cores() / 2}, kThreadsMax,
+                   take_all_descriptors() / kDescriptorsForThread});
 }
 
 }  // namespace plumbline::process

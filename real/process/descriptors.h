@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -10,6 +11,8 @@ namespace plumbline::process {
 std::uint64_t descriptors_for_clients();
 // The limit of connections without --clients-max. `memory_mib` is --memory-mib-max.
 std::uint64_t default_clients_max(std::optional<std::uint64_t> memory_mib);
+// The number of threads without --connection-threads.
+std::size_t default_connection_threads();
 // How many tables one storage engine may keep open beside this many clients.
 std::uint64_t descriptors_for_tables(std::uint64_t clients_max);
 

@@ -88,6 +88,13 @@ inline void add_clients_flag(CLI::App& command, std::optional<std::uint64_t>& cl
       });
 }
 
+inline void add_threads_flag(CLI::App& command, std::optional<std::size_t>& threads) {
+  adder(command)("--connection-threads", threads,
+                 "threads that serve the clients' connections while the node is busy; 0: none "
+                 "(default: half of the usable cores, at most 8)")
+      ->check(CLI::Range(0, 64));
+}
+
 inline void add_local_locks(CLI::App& command, bool& allow) {
   command.add_flag("--allow-local-locks", allow,
                    "use a data directory on a shared file system that does not show locks to other "

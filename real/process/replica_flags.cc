@@ -312,6 +312,7 @@ void add_flags(CLI::App& command, ReplicaFlags& flags) {
   add_snapshot_flags(command, flags);
   add_memory_flag(command, flags.memory_mib_max);
   add_clients_flag(command, flags.clients_max);
+  add_threads_flag(command, flags.connection_threads);
   add_tls_flags(command, flags.tls);
   command.add_flag("--insecure", flags.insecure,
                    "listen on addresses that other machines can reach, without any protection");
@@ -354,20 +355,22 @@ Result<ReplicaSettings> understand(const ReplicaFlags& given) {
   // No member of an earlier store can know a port that the kernel chooses.
   if (listen_peers->port != 0) options.listen_first = startup::kListenFirst;
   options.clients_max = flags.clients_max.value_or(default_clients_max(flags.memory_mib_max));
-  return ReplicaSettings{.data = flags.data,
-                         .cluster = flags.cluster,
-                         .store = flags.store,
-                         .listen_peers = *listen_peers,
-                         .book = std::move(book),
-                         .peers_file = flags.peers_file,
-                         .allow_local_locks = flags.allow_local_locks,
-                         .trace = flags.trace,
-                         .options = std::move(options),
-                         .tls = flags.tls,
-                         .insecure = flags.insecure,
-                         .memory_mib_max = flags.memory_mib_max,
-                         .joining = *joining,
-                         .bootstrap = flags.bootstrap};
+  return ReplicaSettings{
+      .data = flags.data,
+      .cluster = flags.cluster,
+      .store = flags.store,
+      .listen_peers = *listen_peers,
+      .book = std::move(book),
+      .peers_file = flags.peers_file,
+      .allow_local_locks = flags.allow_local_locks,
+      .trace = flags.trace,
+      .options = std::move(options),
+      .tls = flags.tls,
+      .insecure = flags.insecure,
+      .memory_mib_max = flags.memory_mib_max,
+      .joining = *joining,
+      .bootstrap = flags.bootstrap,
+      .connection_threads = flags.connection_threads.value_or(default_connection_threads())};
 }
 
 Result<std::map<NodeId, Address>> read_peers(const std::string& path) {

@@ -69,6 +69,7 @@ struct ReplicaFlags {
   bool may_be_public() const { return insecure || tls.listens_with_tls(); }
   std::optional<std::uint64_t> clients_max = {};
   BootstrapFlags bootstrap = {};
+  std::optional<std::size_t> connection_threads = {};
 };
 
 void add_flags(CLI::App& command, ReplicaFlags& flags);

@@ -169,7 +169,8 @@ Result<startup::Host::Ports> ReplicaProcess::open() {
   real::AsioWorldOptions options{.self = self,
                                  .incarnation = directory_->incarnation(),
                                  .cluster = settings_.cluster,
-                                 .directory = directory_->store()};
+                                 .directory = directory_->store(),
+                                 .connection_threads = settings_.connection_threads};
   const bool listens = !settings_.bootstrap.is_init;
   if (const Status added = listens ? add_network(options) : Status(); !added) return added.error();
   trace::Sink& trace = settings_.trace ? static_cast<trace::Sink&>(told_) : silent_;

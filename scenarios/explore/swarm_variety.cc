@@ -94,6 +94,12 @@ class Variety {
       workload.stall_ppm = draw_size("stall_ppm", kStallPpmOfQuitters);
   }
 
+  void vary_threads(Scenario& drawn) {
+    const std::string name = "connection_threads";
+    if (!drawn.network.connection_threads && is_on(name))
+      drawn.network.connection_threads = draw_size(name, {1, 4});
+  }
+
  private:
   bool is_on(const std::string& name) { return random_.chance(Key("swarm.varies", name), ppm_); }
 
@@ -124,6 +130,7 @@ void add_variety(Scenario& drawn, const System& system, std::int64_t ppm, KeyedR
   if (system.has_raft_settings) variety.vary_raft(drawn);
   variety.vary_servers(drawn, system);
   variety.vary_patience(drawn);
+  variety.vary_threads(drawn);
 }
 
 }  // namespace plumbline::scenarios

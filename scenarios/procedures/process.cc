@@ -31,7 +31,7 @@ World& Process::listen_as(NodeId node) {
   world_.tasks.call_at(world_.clock.now(), [this] { call_peers(); });
   return node_world_.emplace(World{node, world_.incarnation, world_.clock, world_.tasks, *this,
                                    *this, world_.disk, world_.random, world_.workers, world_.trace,
-                                   memory_of(world_)});
+                                   memory_of(world_), world_.connection_threads});
 }
 
 Process* Process::callee_at(const Address& peers) const {

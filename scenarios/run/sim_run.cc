@@ -92,6 +92,8 @@ sim::Options sim_options(const RunRequest& request) {
       .duplicate_ppm = static_cast<std::uint32_t>(scenario.network.duplicate_ppm.low),
   };
   options.stream_window_bytes = static_cast<std::uint64_t>(scenario.network.window_bytes.low);
+  options.connection_threads =
+      static_cast<std::size_t>(scenario.network.connection_threads.value_or(0).low);
   options.disk.write_min = microseconds(scenario.disk.write_us.low);
   options.disk.write_max = microseconds(scenario.disk.write_us.high);
   options.disk.sync_min = microseconds(scenario.disk.sync_us.low);

@@ -151,6 +151,10 @@ void fields(V& v, NetworkSpec& s) {
     {.doc = "Share of messages that arrive twice, per million.", .high = kPpmMax});
   v("peer_ports_only", s.peer_ports_only,
     {.doc = "1: nodes cannot reach each other's addresses for clients.", .high = 1});
+  v("connection_threads", s.connection_threads,
+    {.doc = "Connection threads of each simulated node. The seed decides when connections move to "
+            "them, and how long a message between threads takes. Default: none.",
+     .high = 8});
   v("window_bytes", s.window_bytes,
     {.doc = "Unread bytes of a simulated connection at which its writer has to wait.",
      .low = 1,
@@ -261,7 +265,8 @@ void fields(V& v, Swarm& s) {
      .high = kPpmMax});
   v("variety_ppm", s.variety_ppm,
     {.doc = "Probability of each variation of a simulated seed, per million: a smaller size, "
-            "clients with few servers or that give up, `disk-call-error`, or more unusual paths.",
+            "clients with few servers or that give up, connection threads, `disk-call-error`, or "
+            "more unusual paths.",
      .high = kPpmMax});
 }
 

@@ -301,6 +301,7 @@ struct NetworkSpec {
   Range duplicate_ppm = 0;
   Range window_bytes = 65'536;  // that a connection carries before its reader takes any
   Range peer_ports_only = 0;    // 1: nodes cannot reach each other's addresses for clients
+  std::optional<Range> connection_threads = {};  // of each simulated node
 
   friend bool operator==(const NetworkSpec&, const NetworkSpec&) = default;
 };

@@ -16,6 +16,8 @@ from .waiting import SECONDS_MAX, until
 UNKNOWN = 4  # exit status of plumbctl
 # Node N, from 1 to 9, serves clients on port base + N. Its other ports have these distances.
 PEER, CONTROL, DKV_PEER = -1000, -2000, 10_000
+# With these, each test runs its nodes' connections on threads (tests/README.md).
+FOR_THREADS = ("PLUMBLINE_CONNECTION_THREADS", "PLUMB_TEST_MOVES_CONNECTIONS")
 
 
 def bytes_in(folder):
@@ -42,7 +44,7 @@ class Place(contextlib.ExitStack):
         self.servers = [self.address(node) for node in (1, 2, 3)]
         # The programs would take these as options, or warn about them.
         self.environment = {name: value for name, value in os.environ.items()
-                            if not name.startswith(("PLUM", "ETCD_"))}
+                            if not name.startswith(("PLUM", "ETCD_")) or name in FOR_THREADS}
         self.environment.update(CLUSTER_PORT=str(self.base), no_proxy="*", NO_PROXY="*",
                                 PLUMBCTL_SERVERS=",".join(self.servers))
 

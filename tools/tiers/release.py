@@ -32,6 +32,7 @@ def run_threads(runner: Runner) -> None:
     dev("build", "rocksdb-tsan")
     with tempfile.TemporaryDirectory() as folder:
         runner.run_tests("tsan", labelled(configure("tsan"), "threads"),
+                         PLUMBLINE_CONNECTION_THREADS="4", PLUMB_TEST_MOVES_CONNECTIONS="1",
                          TSAN_OPTIONS=f"log_path={folder}/report",
                          LD_LIBRARY_PATH=str(Path("build/rocksdb-tsan/lib").resolve()))
         reports = sorted(Path(folder).iterdir())

@@ -7,6 +7,7 @@
 #include "nodes/base/quote_json.h"
 #include "nodes/base/why.h"
 #include "nodes/fiber/accept.h"
+#include "nodes/fiber/connection_threads.h"
 #include "nodes/service/front/grpc_over_http1.h"
 #include "nodes/service/front/reflection.h"
 #include "nodes/world/memory_budget.h"
@@ -23,6 +24,20 @@ void report_budget(const MemoryBudget& budget, MetricsText& text) {
   text.gauge("plumbline_memory_held_peak_bytes", "The most that it has held.").add(budget.peak());
   text.gauge("plumbline_memory_waiters", "Requests and answers that wait for memory.")
       .add(budget.waiters());
+}
+
+void report_threads(const ConnectionThreads& threads, MetricsText& text) {
+  const auto name_of = [](ThreadNumber thread) {
+    return label("thread", thread == kLoop ? "loop" : "connections-" + std::to_string(thread));
+  };
+  text.counter("plumbline_thread_cpu_seconds_total",
+               "CPU time of the event loop, and of each connection thread.");
+  for (ThreadNumber thread = kLoop; thread <= threads.count(); ++thread)
+    text.add(threads.busy_time(thread), name_of(thread));
+  if (threads.count() == 0) return;
+  text.gauge("plumbline_thread_connections", "Connections that a connection thread serves.");
+  for (ThreadNumber thread = 1; thread <= threads.count(); ++thread)
+    text.add(threads.connections_of(thread), name_of(thread));
 }
 
 }  // namespace
@@ -101,6 +116,7 @@ http1::Response Front::answer_metrics() const {
   text.gauge("plumbline_store", "The kind of store.").add(1, label("store", store_));
   traffic_.report(text);
   report_budget(*memory_of(world_), text);
+  if (world_.connection_threads != nullptr) report_threads(*world_.connection_threads, text);
   for (const Report& report : reports_) report(text);
   return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = text.text()};
 }

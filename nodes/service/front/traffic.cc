@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "nodes/fiber/lendable_stream.h"
 #include "nodes/world/certified_stream.h"
 #include "nodes/world/stream_origin.h"
 
@@ -33,11 +34,19 @@ const Protocol kGrpc{
     "grpc", [](int code) { return std::string(kNamesOfCodes.at(static_cast<std::size_t>(code))); },
     is_grpc_error};
 
-class Traffic::CountedStream final : public CertifiedStream, public KnowsOrigin {
+class Traffic::CountedStream final : public CertifiedStream,
+                                     public KnowsOrigin,
+                                     public HasLendable {
  public:
   CountedStream(std::unique_ptr<Stream> inner, std::shared_ptr<Connections> counts)
       : inner_(std::move(inner)), counts_(std::move(counts)) {
     ++counts_->open;
+    if (LendableStream* const lent = lendable()) {
+      lent->count_bypassed = [&all = *counts_](std::size_t received, std::size_t sent) {
+        all.received_bytes += received;
+        all.sent_bytes += sent;
+      };
+    }
   }
   ~CountedStream() override { --counts_->open; }
 
@@ -55,11 +64,16 @@ class Traffic::CountedStream final : public CertifiedStream, public KnowsOrigin 
   }
   void finish_writing() override { inner_->finish_writing(); }
   void reset() override { inner_->reset(); }
-  std::string peer_name() const override { return peer_name_of(*inner_); }
+  std::string peer_name() const override {
+    return certified_ == nullptr ? "" : certified_->peer_name();
+  }
   StreamOrigin origin() const override { return origin_of(*inner_); }
+  LendableStream* lendable() override { return lendable_of(*inner_); }
 
  private:
   std::unique_ptr<Stream> inner_;
+  // Each request asks for the name, and a cast would take a fiftieth of the loop's time.
+  const CertifiedStream* const certified_ = dynamic_cast<const CertifiedStream*>(inner_.get());
   std::shared_ptr<Connections> counts_;
 };
 

@@ -23,10 +23,10 @@ Status Member::start() {
   recorded_store_ = origin->store();
   introductions_ =
       std::make_unique<Introductions>(machine, **transport, *finder_, std::move(*origin));
-  world_ =
-      std::make_unique<World>(World{machine.self, machine.incarnation, machine.clock, machine.tasks,
-                                    *introductions_, machine.streams, machine.disk, machine.random,
-                                    machine.workers, machine.trace, machine.memory});
+  world_ = std::make_unique<World>(
+      World{machine.self, machine.incarnation, machine.clock, machine.tasks, *introductions_,
+            machine.streams, machine.disk, machine.random, machine.workers, machine.trace,
+            machine.memory, machine.connection_threads});
   const Result<replica::Replica*> node = host_.make_node(*world_, complete_options(ports->replica));
   if (!node) return node.error();
   group_ = (*node)->group(plan_.options.group);

@@ -59,6 +59,7 @@ struct ReplicaSettings {
   std::optional<std::uint64_t> memory_mib_max = {};  // absent: it follows the machine
   std::optional<Joining> joining = {};
   BootstrapFlags bootstrap = {};
+  std::size_t connection_threads = 0;
 
   // Of --allow-origin, for each kind of store.
   std::vector<std::string>& origins() { return controller.origins; }

@@ -1,4 +1,5 @@
-// A server whose budget has room for three long requests and six long answers.
+// A server whose budget has room for three long requests and six long answers. Each test runs
+// without connection threads, and with them.
 
 #include <gtest/gtest.h>
 
@@ -10,7 +11,7 @@
 namespace plumbline::http2::test {
 namespace {
 
-class ServerMemory : public ::testing::Test {
+class ServerMemory : public ::testing::TestWithParam<std::size_t> {
  protected:
   static constexpr std::size_t kLong = 500'000;
 
@@ -56,13 +57,18 @@ class ServerMemory : public ::testing::Test {
   // Clients that send these bytes in a call of /Long, and never open a window.
   static auto stall(Yield& yield, World& world, int clients, const Bytes& data) {
     std::vector<std::unique_ptr<Stream>> streams;
-    const Bytes bytes =
-        kPreface + encode(Frame{Type::kSettings}) +
-        encode(Frame{Type::kHeaders, kEndHeaders, 1, header_block(request_headers("/Long"))}) +
-        encode(Frame{Type::kData, 0, 1, data});
+    const auto call = [](CallId id, const char* method, const Bytes& message) {
+      return encode(Frame{Type::kHeaders, kEndHeaders, id, header_block(request_headers(method))}) +
+             encode(Frame{Type::kData, 0, id, message});
+    };
     for (int i = 0; i < clients; ++i) {
       streams.push_back(std::move(*world.streams.connect(yield, {"n1", 2379})));
-      EXPECT_TRUE(streams.back()->write(yield, bytes));
+      EXPECT_TRUE(streams.back()->write(yield, kPreface + encode(Frame{Type::kSettings})));
+      if (GetParam() != 0) {
+        EXPECT_TRUE(streams.back()->write(yield, call(1, kGreeting, message_prefix(0))));
+        world.tasks.sleep_until(yield, world.clock.now() + milliseconds(3));
+      }
+      EXPECT_TRUE(streams.back()->write(yield, call(3, "/Long", data)));
     }
     pause(yield, world, 1);
     return streams;
@@ -85,14 +91,17 @@ class ServerMemory : public ::testing::Test {
 
   const std::shared_ptr<MemoryBudget> memory_ = std::make_shared<MemoryBudget>(8 << 20);
   SharedBytes shared_;
-  Network network_{[this](World& world, Server& server) { add_methods(world, server); }};
+  Network network_{[this](World& world, Server& server) { add_methods(world, server); },
+                   {.connection_threads = GetParam()}};
 };
 
-TEST_F(ServerMemory, ClientsThatSendAndReadAreAllServed) { call_at_once(25, "/Long", kLong); }
+INSTANTIATE_TEST_SUITE_P(Threads, ServerMemory, ::testing::Values(0, 2));
 
-TEST_F(ServerMemory, RelayedAnswersWaitWithoutATimeLimit) { call_at_once(12, "/Relay", kLong); }
+TEST_P(ServerMemory, ClientsThatSendAndReadAreAllServed) { call_at_once(25, "/Long", kLong); }
 
-TEST_F(ServerMemory, SharedBytesCountOnce) {
+TEST_P(ServerMemory, RelayedAnswersWaitWithoutATimeLimit) { call_at_once(12, "/Relay", kLong); }
+
+TEST_P(ServerMemory, SharedBytesCountOnce) {
   shared_ = std::make_shared<HeldBytes>(
       HeldBytes{Bytes(kLong, 's'), memory_->count(MemoryUse::kAnswer, kLong)});
   EXPECT_TRUE(network_.run(std::vector<Network::Task>(5, [&](Yield& yield, World&, Client& client) {
@@ -101,7 +110,7 @@ TEST_F(ServerMemory, SharedBytesCountOnce) {
   EXPECT_EQ(memory_->peak(), kLong);
 }
 
-TEST_F(ServerMemory, UnreadAnswersAreDroppedOnlyWhenOthersWait) {
+TEST_P(ServerMemory, UnreadAnswersAreDroppedOnlyWhenOthersWait) {
   EXPECT_TRUE(network_.run([&](Yield& yield, World& world, Client& client) {
     const auto stalled = stall(yield, world, 6, message_prefix(0));
     pause(yield, world, 30);
@@ -110,7 +119,7 @@ TEST_F(ServerMemory, UnreadAnswersAreDroppedOnlyWhenOthersWait) {
   }));
 }
 
-TEST_F(ServerMemory, StalledUploadsDelayOnlyLongRequestsAndForTenSeconds) {
+TEST_P(ServerMemory, StalledUploadsDelayOnlyLongRequestsAndForTenSeconds) {
   EXPECT_TRUE(network_.run([&](Yield& yield, World& world, Client& client) {
     const auto stalled = stall(yield, world, 4, message_prefix(kLong) + Bytes(16'000, 'x'));
     EXPECT_LT(time_of(yield, world, client, "/Shout", 60'000), seconds(1));
@@ -122,7 +131,7 @@ TEST_F(ServerMemory, StalledUploadsDelayOnlyLongRequestsAndForTenSeconds) {
   }));
 }
 
-TEST_F(ServerMemory, ALaterClientPassesACrowdThatHasStalled) {
+TEST_P(ServerMemory, ALaterClientPassesACrowdThatHasStalled) {
   EXPECT_TRUE(network_.run([&](Yield& yield, World& world, Client& client) {
     const auto senders = stall(yield, world, 40, message_prefix(kLong) + Bytes(5'000, 'x'));
     const auto readers = stall(yield, world, 200, message_prefix(0));
@@ -130,7 +139,7 @@ TEST_F(ServerMemory, ALaterClientPassesACrowdThatHasStalled) {
   }));
 }
 
-TEST_F(ServerMemory, OnlyTheClientThatHasBeenIdleLongestLoses) {
+TEST_P(ServerMemory, OnlyTheClientThatHasBeenIdleLongestLoses) {
   EXPECT_TRUE(network_.run([&](Yield& yield, World& world, Client& client) {
     std::vector<ClientCall> uploads;
     for (int i = 0; i < 3; ++i) uploads.push_back(client.begin(yield, "/Long"));
@@ -144,7 +153,7 @@ TEST_F(ServerMemory, OnlyTheClientThatHasBeenIdleLongestLoses) {
   }));
 }
 
-TEST_F(ServerMemory, ASlowClientKeepsItsMemoryInACrowd) {
+TEST_P(ServerMemory, ASlowClientKeepsItsMemoryInACrowd) {
   EXPECT_TRUE(network_.run([&](Yield& yield, World& world, Client& client) {
     ClientCall slow = client.begin(yield, "/Long");
     slow.write_part(yield, shared(message_prefix(kLong) + Bytes(kLong / 10, 'x')));
@@ -157,7 +166,7 @@ TEST_F(ServerMemory, ASlowClientKeepsItsMemoryInACrowd) {
   }));
 }
 
-TEST_F(ServerMemory, ACallThatSendsNothingLosesItsStackToAnother) {
+TEST_P(ServerMemory, ACallThatSendsNothingLosesItsStackToAnother) {
   network_.simulation.run_for(seconds(1));
   network_.server().add("/Limit", [](Yield& yield, const ServerCall&) {
     yield.scheduler().limit_stacks(1);
@@ -175,14 +184,14 @@ TEST_F(ServerMemory, ACallThatSendsNothingLosesItsStackToAnother) {
   }));
 }
 
-TEST_F(ServerMemory, AnAnnouncedMessageTakesNoRoom) {
+TEST_P(ServerMemory, AnAnnouncedMessageTakesNoRoom) {
   EXPECT_TRUE(network_.run([&](Yield& yield, World& world, Client&) {
     const auto stalled = stall(yield, world, 10, message_prefix(kLong));
     EXPECT_EQ(memory_->peak(), 0U);
   }));
 }
 
-TEST_F(ServerMemory, CallsWhoseFirstBytesFindNoRoomAreRefused) {
+TEST_P(ServerMemory, CallsWhoseFirstBytesFindNoRoomAreRefused) {
   EXPECT_TRUE(network_.run([&](Yield& yield, World&, Client& client) {
     std::vector<ClientCall> calls;
     // The first calls keep their room, in whichever order the client sends its frames.
@@ -198,7 +207,7 @@ TEST_F(ServerMemory, CallsWhoseFirstBytesFindNoRoomAreRefused) {
   }));
 }
 
-TEST_F(ServerMemory, ThousandsOfStreamsLeaveTheirConnectionUsable) {
+TEST_P(ServerMemory, ThousandsOfStreamsLeaveTheirConnectionUsable) {
   EXPECT_TRUE(network_.run([&](Yield& yield, World& world, Client& client) {
     ClientCall kept = client.begin(yield, "/Shout");
     std::vector<ClientCall> streams;

@@ -1,6 +1,7 @@
 #include "tests/network/http2/network.h"
 
 #include "nodes/base/assert.h"
+#include "nodes/fiber/lendable_stream.h"
 
 namespace plumbline::http2::test {
 namespace {
@@ -10,18 +11,20 @@ const Address kAddress{"n1", 2379};
 class ServerNode : public Node {
  public:
   ServerNode(World& world, const ServerOptions& options, const Network::AddMethods& add_methods)
-      : server(world, options) {
+      : server(world, options), threads(world.connection_threads) {
+    server.add(kGreeting, shout);
     add_methods(world, server);
     const auto clients = std::make_shared<Clients>(Clients::Limits(), TakeNotice());
     world.tasks.spawn("accept", [this, &world, clients](Yield& yield) {
       const std::unique_ptr<Listener> listener = std::move(*world.streams.listen(kAddress));
       while (Result<std::unique_ptr<Stream>> stream = listener->accept(yield)) {
-        server.serve(std::move(*stream), {}, clients->admit());
+        server.serve(LendableStream::wrap(world, std::move(*stream)), {}, clients->admit());
       }
     });
   }
 
   Server server;
+  const ConnectionThreads* threads;
 };
 
 class ClientNode : public Node {
@@ -30,6 +33,7 @@ class ClientNode : public Node {
     for (Network::Task& task : tasks) {
       world.tasks.spawn("client", [&world, &running, task = std::move(task)](Yield& yield) {
         Client client(world, kAddress);
+        if (world.connection_threads != nullptr) client.call(yield, kGreeting, "");
         task(yield, world, client);
         --running;
       });
@@ -59,6 +63,15 @@ bool Network::run(std::vector<Task> tasks) {
 }
 
 Server& Network::server() { return dynamic_cast<ServerNode&>(*simulation.node(kServer)).server; }
+
+std::size_t Network::connections_on_threads() {
+  const ConnectionThreads* const threads =
+      dynamic_cast<ServerNode&>(*simulation.node(kServer)).threads;
+  std::size_t connections = 0;
+  for (ThreadNumber thread = 1; threads != nullptr && thread <= threads->count(); ++thread)
+    connections += threads->connections_of(thread);
+  return connections;
+}
 
 GrpcStatus shout(Yield& yield, ServerCall call) {
   while (std::optional<Bytes> message = call.read(yield)) {

@@ -12,6 +12,9 @@ namespace plumbline::http2::test {
 
 inline constexpr NodeId kServer(1);
 inline constexpr NodeId kClient(2);
+// A connection moves to a connection thread only after an answer. So if the nodes have such
+// threads, each client first calls this method.
+inline constexpr char kGreeting[] = "/Greet";
 
 // A simulated server and, on another node, tasks that call it.
 class Network {
@@ -27,6 +30,7 @@ class Network {
   bool run(Task task) { return run(std::vector<Task>{std::move(task)}); }
 
   Server& server();
+  std::size_t connections_on_threads();
 
  private:
   std::vector<Task> tasks_;

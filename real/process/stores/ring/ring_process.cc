@@ -229,6 +229,7 @@ void add_flags(CLI::App& command, RingFlags& flags) {
   add_ring_setting_flags(command, flags);
   add_memory_flag(command, flags.options.memory_mib_max);
   add_clients_flag(command, flags.clients_max);
+  add_threads_flag(command, flags.options.connection_threads);
   add_tls_flags(command, flags.options.tls);
   command.add_flag("--insecure", flags.insecure,
                    "listen on addresses that other machines can reach, without any protection");
@@ -249,6 +250,7 @@ Exit run_ring(const RingFlags& given) {
   if (flags.trace) options->trace = &trace;
   const NodeId self(flags.options.node);
   options->clients_max = flags.clients_max.value_or(default_clients_max(options->memory_mib_max));
+  if (!options->connection_threads) options->connection_threads = default_connection_threads();
   options->open_tables_max = descriptors_for_tables(options->clients_max);
   options->stopping = [self](int signal) { begin_to_stop(self, signal); };
   ::signal(SIGPIPE, SIG_IGN);

@@ -64,11 +64,6 @@ std::size_t redis_size(BytesView bytes) {
   return size;
 }
 
-Bytes encode_http(const std::string& line, const Bytes& body) {
-  return line + " HTTP/1.1\r\nhost: localhost\r\ncontent-length: " + std::to_string(body.size()) +
-         "\r\n\r\n" + body;
-}
-
 Bytes encode_http_put(const std::string& key, const Bytes& value) {
   return encode_http("PUT /v1/kv/" + (kBenchSpace + ("/" + key)), R"({"value":")" + value + "\"}");
 }
@@ -132,6 +127,11 @@ Protocol redis_protocol() {
           .success = "+OK",
           .subscription = encode_redis({"SUBSCRIBE", kBenchSpace}),
           .subscribed_size = redis_size};
+}
+
+Bytes encode_http(const std::string& line, const Bytes& body) {
+  return line + " HTTP/1.1\r\nhost: localhost\r\ncontent-length: " + std::to_string(body.size()) +
+         "\r\n\r\n" + body;
 }
 
 Bytes encode_redis(const std::vector<Bytes>& words) {

@@ -45,6 +45,7 @@ Protocol http_protocol();   // with the namespace kBenchSpace
 Protocol redis_protocol();  // with the channel kBenchSpace
 inline constexpr char kBenchSpace[] = "bench";
 
+Bytes encode_http(const std::string& line, const Bytes& body);
 Bytes encode_redis(const std::vector<Bytes>& words);
 
 }  // namespace plumbline::bench

@@ -126,11 +126,30 @@ EtcdOperation random_gets(std::uint64_t keys) {
 
 EtcdOperation random_swaps(std::uint64_t keys) { return on_random_keys(keys, swap_key); }
 
+MeasuredStore::Work work_of(const StoreServers& servers,
+                            const std::function<std::vector<double>()>& run) {
+  const double processor = servers.processor_seconds();
+  const double loops = servers.loop_seconds();
+  const double connections = servers.connection_seconds();
+  const auto begun = Steady::now();
+  std::vector<double> calls = run();
+  const double seconds = seconds_since(begun);
+  const auto count = static_cast<double>(calls.size());
+  MeasuredStore::Work work{
+      .per_second = count / seconds,
+      .processor_us = 1e6 * (servers.processor_seconds() - processor) / count,
+      .loop_us = 1e6 * (servers.loop_seconds() - loops) / count,
+      .connections_us = 1e6 * (servers.connection_seconds() - connections) / count};
+  std::sort(calls.begin(), calls.end());
+  work.slow_ms = at_part(calls, 0.99);
+  return work;
+}
+
 MeasuredStore::Work medians_of(std::vector<MeasuredStore::Work> rounds) {
   using Work = MeasuredStore::Work;
   Work medians;
-  for (const auto figure :
-       {&Work::per_second, &Work::processor_us, &Work::slow_ms, &Work::loop_us}) {
+  for (const auto figure : {&Work::per_second, &Work::processor_us, &Work::slow_ms, &Work::loop_us,
+                            &Work::connections_us}) {
     std::ranges::sort(rounds, {}, figure);
     medians.*figure = rounds[rounds.size() / 2].*figure;
   }
@@ -170,24 +189,19 @@ Load MeasuredStore::start_load(std::uint32_t clients, std::uint64_t operations,
 
 template <class Run>
 MeasuredStore::Work MeasuredStore::measure(Load& load, const Run& run) {
-  const double used = servers_.processor_seconds();
-  const double used_by_loops = servers_.loop_seconds();
-  const auto begun = Steady::now();
-  run();
-  const double seconds = seconds_since(begun);
-  const double processor = servers_.processor_seconds() - used;
-  const double loops = servers_.loop_seconds() - used_by_loops;
-  const std::vector<double> calls = load.take();
-  const auto count = static_cast<double>(calls.size());
-  return {count / seconds, 1e6 * processor / count, at_part(calls, 0.99), 1e6 * loops / count};
+  return work_of(servers_, [&] {
+    run();
+    return load.take();
+  });
 }
 
 MeasuredStore::Work MeasuredStore::measure(std::uint32_t clients, const EtcdOperation& operation,
-                                           double seconds) {
+                                           double seconds, double warm_seconds) {
   Load load = start_load(clients, Load::kEndless, [&](const EtcdCall& call, std::uint64_t) {
     operation(call, operations_++);
   });
   load.wait_until_all_have_begun();
+  clients_.pass(warm_seconds);
   load.take();
   return measure(load, [&] {
     clients_.pass(seconds);
@@ -196,13 +210,14 @@ MeasuredStore::Work MeasuredStore::measure(std::uint32_t clients, const EtcdOper
 }
 
 MeasuredStore::Work MeasuredStore::serve_kubernetes(std::uint32_t clients, std::uint64_t objects,
-                                                    double seconds) {
+                                                    double seconds, double warm_seconds) {
   KubernetesMix kubernetes(clients_, objects);
   start_load(clients, objects, std::bind_front(&KubernetesMix::update, &kubernetes)).finish();
   kubernetes.begin_watches(addresses_);
   Load load =
       start_load(clients, Load::kEndless, std::bind_front(&KubernetesMix::operate, &kubernetes));
   load.wait_until_all_have_begun();
+  clients_.pass(warm_seconds);
   load.take();
   return measure(load, [&] {
     clients_.pass(seconds);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -26,9 +27,10 @@ class MeasuredStore {
  public:
   struct Work {
     double per_second = 0;
-    double processor_us = 0;  // of all nodes, for each operation
-    double slow_ms = 0;       // 99 % of the operations take no longer
-    double loop_us = 0;       // the part of `processor_us` on the main threads
+    double processor_us = 0;    // of all nodes, for each operation
+    double slow_ms = 0;         // 99 % of the operations take no longer
+    double loop_us = 0;         // the part of `processor_us` on the main threads
+    double connections_us = 0;  // the part on the connection threads
   };
   struct Events {
     double per_second = 0;
@@ -44,9 +46,12 @@ class MeasuredStore {
   MeasuredStore(StoreClients& clients, Product product, const std::string& directory,
                 std::uint32_t nodes, bool tls);
 
-  Work measure(std::uint32_t clients, const EtcdOperation& operation, double seconds);
+  // The clients first run for `warm_seconds`.
+  Work measure(std::uint32_t clients, const EtcdOperation& operation, double seconds,
+               double warm_seconds = 0);
   // Runs a KubernetesMix. The time ends when the watchers have all events.
-  Work serve_kubernetes(std::uint32_t clients, std::uint64_t objects, double seconds);
+  Work serve_kubernetes(std::uint32_t clients, std::uint64_t objects, double seconds,
+                        double warm_seconds = 0);
   // Puts each key once, 100 in a transaction. REQUIRES: 100 divides `keys`.
   Work fill(std::uint64_t keys);
   // Milliseconds for the keys from this one on.
@@ -78,6 +83,9 @@ class MeasuredStore {
   std::uint64_t operations_ = 0;  // of all calls of measure(), so that each has other keys
 };
 
+// What the servers do during `run`, which returns the milliseconds of each operation.
+MeasuredStore::Work work_of(const StoreServers& servers,
+                            const std::function<std::vector<double>()>& run);
 MeasuredStore::Work medians_of(std::vector<MeasuredStore::Work> rounds);
 
 }  // namespace plumbline::bench

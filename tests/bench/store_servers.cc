@@ -111,7 +111,7 @@ std::vector<std::string> StoreServers::flags_of_redis(std::size_t node) const {
 
 harness::ChildOptions StoreServers::command_of(std::size_t node) const {
   const std::string output = nodes_[node]->directory + ".log";
-  const std::string program = program_of(product_);
+  const std::string& program = program_;
   switch (product_) {
     case Product::kEtcd: return {program, flags_of_etcd(node), output};
     case Product::kRedis:
@@ -173,6 +173,21 @@ double StoreServers::loop_seconds() const {
     double nanoseconds = 0;
     std::ifstream("/proc/" + std::to_string(node->process->id()) + "/schedstat") >> nanoseconds;
     seconds += 1e-9 * nanoseconds;
+  }
+  return seconds;
+}
+
+double StoreServers::connection_seconds() const {
+  double seconds = 0;
+  for (const auto& node : nodes_) {
+    const std::string threads = "/proc/" + std::to_string(node->process->id()) + "/task";
+    for (const auto& thread : std::filesystem::directory_iterator(threads)) {
+      std::string name;
+      double nanoseconds = 0;
+      std::ifstream(thread.path() / "comm") >> name;
+      std::ifstream(thread.path() / "schedstat") >> nanoseconds;
+      if (name.starts_with("connections-")) seconds += 1e-9 * nanoseconds;
+    }
   }
   return seconds;
 }

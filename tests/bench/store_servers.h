@@ -38,6 +38,8 @@ class StoreServers {
   StoreServers(Product product, const std::string& directory, std::uint32_t nodes,
                bool tls = false);
 
+  // Instead of program_of().
+  void use_program(std::string program) { program_ = std::move(program); }
   // Starts those that do not run. A server may need some time until it answers.
   void start(const std::vector<std::string>& more_flags = {});
   // Ends all processes as an operator would, and waits until they have ended.
@@ -53,6 +55,7 @@ class StoreServers {
   double processor_seconds() const;
   // The same for their main threads, on which plumbd has its event loop.
   double loop_seconds() const;
+  double connection_seconds() const;
   // Memory of all processes. Pages of files do not count: the kernel can drop them.
   double memory_mib() const;
   double disk_mib() const;
@@ -76,6 +79,7 @@ class StoreServers {
 
   const Product product_;
   const bool tls_;
+  std::string program_ = program_of(product_);
   std::vector<std::unique_ptr<Node>> nodes_;
 };
 

@@ -18,6 +18,12 @@ memory, MiB             etcd    2364.59 (0.20)
 k8s memory, MiB         etcd     300.00 (0.75)
 restart, s              etcd       6.56 (0.05)
 """
+THREADS = """
+MVCC get          1  plumbd    11817 (1.00) 0.11 (1.00) 54.0 (1.00) 54.0 (1.00)
+MVCC get       1000  plumbd    36642 (1.00) 44.31 (1.00) 28.8 (1.00) 8.7 (1.00) 20.1 114445 114445
+MVCC get       1000  former    39881 (0.92) 32.31 (1.37) 24.8 (1.16) 24.8 (0.35)
+three nodes get 100  plumbd    36642 (1.00) 44.31 (1.00) 28.8 (1.00) 8.7 (1.00) 20.1 114445 114445
+"""
 
 
 class Tables(unittest.TestCase):
@@ -29,6 +35,10 @@ class Tables(unittest.TestCase):
         self.assertIn("| memory after the puts | 0.20× | 0.3× |", text)
         self.assertIn("| memory under the load Kubernetes | 0.75× | 0.75× |", text)
         self.assertIn("needs 6.1 µs", text)
+
+    def test_only_one_node_that_uses_its_threads_is_projected(self):
+        self.assertEqual(tables.threads(THREADS).splitlines()[2:], [
+            "| MVCC get | 1,000 | 8.7 µs | 20 µs | 29 µs | 36,600/s | 114,400/s | 114,400/s |"])
 
     def test_output_of_another_form_gives_no_empty_table(self):
         with self.assertRaisesRegex(ValueError, "no line of the output matches"):

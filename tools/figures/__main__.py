@@ -23,6 +23,7 @@ PROGRAMS = [Path("build/tuned/bin/plumbd"), Path("build/release/bin/plumbctl"),
 BUSY_CORES_MAX = 0.2
 SECTIONS: dict[str, tuple[str, Callable[[str], str]]] = {
     "mvcc": ("loop_bench", tables.mvcc),
+    "threads": ("threads_bench", tables.threads),
     "controller": ("controller_bench", tables.controller),
     "ring": ("ring_bench 3 8", tables.ring),
     "idle-partitions": ("partitions_bench idle", tables.idle_partitions),

@@ -76,6 +76,18 @@ def mvcc(text: str) -> str:
         f" constant needs {floor} µs for a call."])
 
 
+def threads(text: str) -> str:
+    """Only the loads in which one node has used its connection threads."""
+    figure = r" +(\S+) \(\S+\)"
+    rows = find_rows(rf"^(?!three)(\S.*?) +(\d+)  plumbd{figure * 4} +(\S+) +(\d+) +(\d+)$", text)
+    return make_table(
+        "load | clients | loop | connection threads | all threads | 2 cores, measured"
+        " | 8 cores, projected | 16 cores, projected",
+        [[load, number(clients), *(f"{number(time)} µs" for time in (loop, lent, total)),
+          *(f"{number(round(float(one), -2))}/s" for one in (rate, *projected))]
+         for load, clients, rate, _, total, loop, lent, *projected in rows])
+
+
 def controller(text: str) -> str:
     rows = find_rows(r"^((?:writes per|from a synced|server memory).*?)  +(\S+) +(\S+)", text)
     return make_table("measure | Redis | `plumbd` | ratio",

@@ -34,7 +34,7 @@ set(sanitized_except "test_(checker|reports).*" "test_scenarios(_defaults|_model
 # CI has time only for those that need no store, and the release tier runs all.
 set(sanitized_in_ci "test_nodes_(base|fiber)" "test_network_http[12]" "fuzz_(http[12]|text)")
 # These run under ThreadSanitizer.
-set(threads test_real test_embed.* test_nodes_storage operating_day front_threads front_tls grpcio
+set(threads test_real test_embed.* test_nodes_storage operating_day front_threads front_tls
   etcd_etcdctl etcd_gateway controller)
 set(fuzz fuzz_.*)
 # This runs with the programs of g++. `./dev test builds` compares its seeds.

@@ -98,10 +98,14 @@ void print_end(const ShrinkArguments& arguments, const scenarios::Scenario& give
              reports::counted(end.after.decisions(), "decision").c_str(), end.before.decisions(),
              reports::counted(end.trials, "run").c_str(),
              static_cast<unsigned long long>(end.seconds));
-  print_text("it fails in %lu of %lu neighbouring runs%s\n", failed.part, failed.whole,
-             reports::proves_fix(failed, failed.whole)
-                 ? ""
-                 : ", too few for a retest to prove a fix; another seed may be better");
+  if (failed.whole == 0) {
+    print_text("no neighbouring run was tried, so a retest cannot prove a fix; shrink it again\n");
+  } else {
+    print_text("it fails in %lu of %lu neighbouring runs%s\n", failed.part, failed.whole,
+               reports::proves_fix(failed, failed.whole)
+                   ? ""
+                   : ", too few for a retest to prove a fix; another seed may be better");
+  }
   print_text("%s, %s\nreplay: %s\n", end.smallest.verdict.c_str(), end.smallest.property.c_str(),
              end.smallest.replay.c_str());
   if (page.empty()) return;

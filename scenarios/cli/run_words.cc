@@ -60,7 +60,7 @@ void add_causes_of_stalls(std::vector<checker::GlossaryEntry>& words) {
             "The rest of the identity is the beginning of the reason that the node gave."),
        word("not-ready", "", "the script's ready() does not succeed after the last fault",
             "Read the server's log. If its recovery is only slow, raise RECOVER_WITHIN."),
-       word("no-cure", "", "the script's cure of one of its own faults does not succeed",
+       word("no-cure", "", "the script's cure of one of its custom faults does not succeed",
             "The function cure_NAME must undo fault_NAME, and end with status 0."),
        word("node-lags", "", "a replica does not catch up with the committed entries",
             "Look at what the leader sends to it again and again, and at its answers."),

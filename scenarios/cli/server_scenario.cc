@@ -154,7 +154,7 @@ void ServerRun::add_options(CLI::App& command) {
                   fmt::join(workload_names(), ", ")))
       ->each(note(names_workload))
       ->capture_default_str();
-  add("--faults", faults, "kinds that `explain faults` lists, own faults, or none")
+  add("--faults", faults, "kinds that `explain faults` lists, custom faults, or none")
       ->delimiter(',')
       ->each(note(names_faults))
       ->capture_default_str();

@@ -313,8 +313,8 @@ void fields(V& v, Fault& s) {
     {.doc = "Wait from at_us on until a node reaches a probe, and affect that node instead of the "
             "first of nodes."});
   v("only", s.only,
-    {.doc = "The one mark, or kind of message or call, that the fault affects; or the name of an "
-            "own fault. For crash-at-call: first-start or recovery."});
+    {.doc = "The one mark, or kind of message or call, that the fault affects; or the name of a "
+            "custom fault. For crash-at-call: first-start or recovery."});
   v("await_recovery_ms", s.await_recovery_ms,
     {.doc = "Wait this long at most until the cluster has recovered, and postpone later faults.",
      .high = kDayMsMax});

@@ -377,7 +377,7 @@ void ScriptRun::stop() {
   for (const auto& [node, state] : nodes_) {
     if (!state.has_own_fault() || !must_stop()) continue;
     const std::string log = log_of(file().name_of(node) + "-faults");
-    fail(wrong_script("the cure of an own fault does not succeed on " + file().name_of(node) +
+    fail(wrong_script("the cure of a custom fault does not succeed on " + file().name_of(node) +
                       "; its log is " + log + world_.clients.commands->last_output(log)));
   }
   has_finished_in_time_ = has_finished();

@@ -144,6 +144,10 @@ void WrittenFiles::forget(const Descriptor& root, const std::string& name) {
 
 Status WrittenFiles::sync(const Descriptor& file) {
   if (Status synced = sync_data(file); !synced) return synced;
+  // After an fstat, Linux gives the next write an exact time, and so changes the inode each time.
+  struct statx links {};
+  if (::statx(file.number(), "", AT_EMPTY_PATH, STATX_NLINK, &links) == 0 && links.stx_nlink != 0)
+    return {};
   struct stat status {};
   if (::fstat(file.number(), &status) != 0 || status.st_nlink != 0) return {};
   const std::lock_guard lock(mutex_);

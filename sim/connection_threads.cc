@@ -21,7 +21,7 @@ Key SimConnectionThreads::key_of(const char* decision) const {
   return Key(decision).with(machine_.id).with(machine_.incarnation);
 }
 
-bool SimConnectionThreads::note_answer(std::uint64_t /*earlier*/, bool /*is_on_thread*/) {
+bool SimConnectionThreads::note_answer(Answers& /*of_connection*/, bool /*is_on_thread*/) {
   if (answers_++ % kAnswersOfRun == 0)
     is_busy_ = engine_.random.below(key_of("threads.busy").with(answers_), kCalmOneIn) != 0;
   return is_busy_;

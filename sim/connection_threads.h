@@ -22,7 +22,7 @@ class SimConnectionThreads final : public ConnectionThreads {
 
   using ConnectionThreads::end_loans;
   Duration busy_time(ThreadNumber) const override { return {}; }
-  bool note_answer(std::uint64_t earlier, bool is_on_thread) override;
+  bool note_answer(Answers& of_connection, bool is_on_thread) override;
 
  private:
   // From one thread to another.

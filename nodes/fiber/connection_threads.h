@@ -40,6 +40,11 @@ class MovableStream {
 class ConnectionThreads {
  public:
   using Message = UniqueFunction<void(Loan&)>;
+  // Each connection keeps this for note_answer().
+  struct Answers {
+    std::uint64_t count = 0;
+    std::uint64_t last = 0;  // its number among all answers of the node
+  };
 
   explicit ConnectionThreads(std::size_t count);
   virtual ~ConnectionThreads();
@@ -51,9 +56,8 @@ class ConnectionThreads {
   std::size_t connections_of(ThreadNumber thread) const { return lanes_[thread - 1].loop.loans; }
   // Since the start of the node. A simulated thread takes no time.
   virtual Duration busy_time(ThreadNumber thread) const = 0;
-  // Counts an answer or an event for a connection that has had `earlier` ones. Returns whether the
-  // connection should be on a thread.
-  virtual bool note_answer(std::uint64_t earlier, bool is_on_thread) = 0;
+  // Counts an answer or an event. Returns whether its connection should be on a thread.
+  virtual bool note_answer(Answers& of_connection, bool is_on_thread) = 0;
 
  protected:
   // Only that thread may use the result.

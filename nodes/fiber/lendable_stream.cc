@@ -188,7 +188,7 @@ std::string LendableStream::peer_name() const {
 }
 
 void LendableStream::note_answer() {
-  wants_thread_ = threads_.note_answer(answers_++, loan_ != nullptr);
+  wants_thread_ = threads_.note_answer(answers_, loan_ != nullptr);
   if (loan_ != nullptr && !wants_thread_) loan_->recall();
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <cstdint>
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <string>
@@ -73,7 +73,7 @@ class LendableStream final : public CertifiedStream, public KnowsOrigin, public 
   const StreamOrigin origin_;
   std::string peer_name_;  // while there is a loan
   Loan* loan_ = nullptr;
-  std::uint64_t answers_ = 0;
+  ConnectionThreads::Answers answers_;
   int open_calls_ = 0;  // of the inner stream
   bool is_controlled_ = false;
   bool wants_thread_ = false;

@@ -109,26 +109,26 @@ Duration AsioConnectionThreads::busy_time(ThreadNumber thread) const {
   return read_cpu_clock(clock);
 }
 
-bool AsioConnectionThreads::note_answer(std::uint64_t earlier, bool is_on_thread) {
+bool AsioConnectionThreads::note_answer(Answers& of_connection, bool is_on_thread) {
   if (!life_->alive()) return false;
   // The loop has not read this request itself, but its client is just as active (sync_place.h).
   if (is_on_thread) life_->count_stream_read();
-  if (always_moves_) return ++answers_ % kTestAnswersPerReturn != 0;
-  if (std::exchange(turn_, life_->turns()) != turn_) begin_turn();
-  ++period_.answers;
-  return load_.is_busy() && earlier >= kAnswersBeforeMove;
+  ++answers_;
+  if (always_moves_) return answers_ % kTestAnswersPerReturn != 0;
+  const bool is_first_of_turn = std::exchange(turn_, life_->turns()) != life_->turns();
+  if (is_first_of_turn) end_period_if_due();
+  period_.add_answer(is_first_of_turn, answers_ - std::exchange(of_connection.last, answers_));
+  return ++of_connection.count > kAnswersBeforeMove && load_.is_busy();
 }
 
-void AsioConnectionThreads::begin_turn() {
+void AsioConnectionThreads::end_period_if_due() {
   period_.time = clock_.now() - period_began_;
-  if (period_.time >= LoopLoad::kPeriod) {
-    Duration used;
-    for (ThreadNumber thread = kLoop; thread <= count(); ++thread) used = used + busy_time(thread);
-    period_.cpu_time = used - std::exchange(cpu_time_before_, used);
-    period_began_ = period_began_ + period_.time;
-    load_.add(std::exchange(period_, {}));
-  }
-  ++period_.turns;
+  if (period_.time < LoopLoad::kPeriod) return;
+  Duration used;
+  for (ThreadNumber thread = kLoop; thread <= count(); ++thread) used = used + busy_time(thread);
+  period_.cpu_time = used - std::exchange(cpu_time_before_, used);
+  period_began_ = period_began_ + period_.time;
+  load_.add(std::exchange(period_, {}));
 }
 
 }  // namespace plumbline::real

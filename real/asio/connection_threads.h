@@ -26,7 +26,7 @@ class AsioConnectionThreads final : public ConnectionThreads {
   void stop();
   using ConnectionThreads::end_loans;
   Duration busy_time(ThreadNumber thread) const override;
-  bool note_answer(std::uint64_t earlier, bool is_on_thread) override;
+  bool note_answer(Answers& of_connection, bool is_on_thread) override;
 
  private:
   struct Thread;
@@ -35,7 +35,7 @@ class AsioConnectionThreads final : public ConnectionThreads {
 
   Tasks& tasks_of(ThreadNumber thread) override;
   void post(ThreadNumber from, ThreadNumber to, UniqueFunction<void()> call) override;
-  void begin_turn();
+  void end_period_if_due();
 
   const std::shared_ptr<Life> life_;
   const AsioClock& clock_;

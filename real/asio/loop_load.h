@@ -14,21 +14,28 @@ class LoopLoad {
   static constexpr Duration kPeriod = milliseconds(100);
 
   struct Period {
+    // A turn is one run of the loop's ready tasks. `distance` counts the node's answers since the
+    // last one on the same connection, including this one.
+    void add_answer(bool is_first_of_turn, std::uint64_t distance) {
+      constexpr std::uint64_t kClientsOfCrowd = 4;
+      ++answers;
+      if (!is_first_of_turn || distance >= kClientsOfCrowd) ++concurrent;
+    }
+
     Duration time;
     Duration cpu_time;  // of the loop and all connection threads
     std::uint64_t answers = 0;
-    std::uint64_t turns = 0;  // of the loop, with at least one answer
+    std::uint64_t concurrent = 0;  // of these, with other requests under way
   };
 
   bool is_busy() const { return is_busy_; }
 
   void add(const Period& period) {
     const std::int64_t percent = period.cpu_time.ns * 100 / period.time.ns;
-    const std::uint64_t tenths_per_turn =
-        period.turns == 0 ? 0 : period.answers * 10 / period.turns;
-    // Threads that keep up make the batches short. More than one core cannot be one client's work.
-    is_busy_ = is_busy_ ? percent > 100 || (percent >= 30 && tenths_per_turn >= 15)
-                        : percent >= 60 && tenths_per_turn >= 30;
+    // A long answer may be two writes in one turn, so half is not enough.
+    const bool is_concurrent = period.concurrent * 5 > period.answers * 3;
+    // A client that waits for each answer cannot keep more than one core busy.
+    is_busy_ = (is_busy_ && percent > 100) || (is_concurrent && percent >= (is_busy_ ? 30 : 60));
   }
 
  private:

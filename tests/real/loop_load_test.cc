@@ -5,34 +5,43 @@
 namespace plumbline::real {
 namespace {
 
-bool is_busy_after(LoopLoad& load, int cpu_ms, std::uint64_t answers, std::uint64_t turns) {
-  load.add({milliseconds(100), milliseconds(cpu_ms), answers, turns});
+// The clients take turns.
+bool is_busy_after(LoopLoad& load, int cpu_ms, std::uint64_t clients, int answers_per_turn) {
+  LoopLoad::Period period{.time = milliseconds(100), .cpu_time = milliseconds(cpu_ms)};
+  for (int i = 0; i < 1'200; ++i) period.add_answer(i % answers_per_turn == 0, clients);
+  load.add(period);
   return load.is_busy();
 }
 
 TEST(LoopLoad, OneClientStaysOnTheLoopHoweverFastItIs) {
   LoopLoad load;
-  EXPECT_FALSE(is_busy_after(load, 99, 5'000, 5'000));
+  EXPECT_FALSE(is_busy_after(load, 101, 1, 1));
+  EXPECT_FALSE(is_busy_after(load, 99, 1, 2)) << "each answer is a head and a body";
 }
 
-TEST(LoopLoad, BurstsStayOnALoopThatHasTimeForThem) {
+TEST(LoopLoad, ManyClientsStayOnALoopThatHasTimeForThem) {
   LoopLoad load;
-  EXPECT_FALSE(is_busy_after(load, 45, 2'000, 20));
+  EXPECT_FALSE(is_busy_after(load, 45, 100, 100));
 }
 
-TEST(LoopLoad, ConnectionsLeaveABusyLoopAndStayAwayWhileTheLoadLasts) {
+TEST(LoopLoad, ManyClientsLeaveABusyLoopEvenIfItAnswersOneAtATime) {
   LoopLoad load;
-  EXPECT_TRUE(is_busy_after(load, 80, 4'000, 100));
-  EXPECT_TRUE(is_busy_after(load, 45, 2'000, 1'000));
-  EXPECT_TRUE(is_busy_after(load, 250, 10'000, 10'000)) << "the threads keep up";
+  EXPECT_TRUE(is_busy_after(load, 80, 100, 1));
+  EXPECT_TRUE(is_busy_after(load, 45, 100, 1));
 }
 
-TEST(LoopLoad, ConnectionsReturnWhenOneClientOrNoneIsLeft) {
+TEST(LoopLoad, OneConnectionWithManyCallsLeavesABusyLoop) {
   LoopLoad load;
-  EXPECT_TRUE(is_busy_after(load, 80, 4'000, 100));
-  EXPECT_FALSE(is_busy_after(load, 90, 1'000, 1'000));
-  EXPECT_TRUE(is_busy_after(load, 80, 4'000, 100));
-  EXPECT_FALSE(is_busy_after(load, 0, 0, 0));
+  EXPECT_TRUE(is_busy_after(load, 80, 1, 20));
+  EXPECT_TRUE(is_busy_after(load, 150, 1, 1)) << "the thread keeps up, so batches are short";
+}
+
+TEST(LoopLoad, ConnectionsReturnWhenOneClientOrLittleLoadIsLeft) {
+  LoopLoad load;
+  EXPECT_TRUE(is_busy_after(load, 80, 100, 40));
+  EXPECT_FALSE(is_busy_after(load, 90, 1, 1));
+  EXPECT_TRUE(is_busy_after(load, 80, 100, 40));
+  EXPECT_FALSE(is_busy_after(load, 10, 100, 1));
 }
 
 }  // namespace

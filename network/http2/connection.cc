@@ -118,8 +118,10 @@ void Connection::read_stream(Yield& yield) {
   }
   session_.receive_end();
   update();
-  probe_after(kFirstProbeAfter);
+  begin_probes();
 }
+
+void Connection::begin_probes() { probe_after(kFirstProbeAfter); }
 
 // A client that has closed its socket looks like one that has only finished writing. But it answers
 // GOAWAY with a reset, so the next GOAWAY fails, and that ends its calls.

@@ -94,6 +94,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void read_stream(Yield& yield);
   bool write(Yield& yield, BytesView bytes);
   void write_stream(Yield& yield);
+  void begin_probes();
   void probe_after(Duration pause);
   void lose();
   void close();

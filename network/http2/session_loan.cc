@@ -158,8 +158,8 @@ void SessionLoan::arm_timer() {
     timer_ = {};
     timer_at_ = Instant::never();
     session_.tick(clock_.now());
-    if (!session_.wants_input())
-      note([](SessionLoan&) {});  // the loop answers if it has memory now
+    // The loop answers any report if it has memory for further input now.
+    if (!session_.wants_input()) note([](SessionLoan&) {});
     wake();
   });
 }
@@ -172,6 +172,12 @@ void SessionLoan::receive(BytesView bytes) {
   report(bytes.size());
   if (session_.has_output() || session_.over()) return wake();
   arm_timer();
+}
+
+// An answer that waits for a window keeps the session here, although its client may be gone.
+void SessionLoan::end_input() {
+  session_.receive_end();
+  note([](SessionLoan& self) { self.connection_->begin_probes(); });
 }
 
 void SessionLoan::lose() {

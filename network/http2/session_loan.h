@@ -75,6 +75,7 @@ class SessionLoan final : public Loan, private CallRooms {
 
   std::size_t input_bytes_max() const override;
   void receive(BytesView bytes) override;
+  void end_input() override;
   void lose() override;
   Bytes take_output() override;
   void pause_output(std::size_t blocked) override;

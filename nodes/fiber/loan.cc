@@ -90,6 +90,7 @@ void Loan::read_input(Yield& yield) {
     const Result<std::size_t> size = stream_.read_or_rest(yield, {chunk.data(), most});
     if (yield.rests()) return;
     if (!size) lose();
+    if (size && *size == 0 && !has_ended_) end_input();
     if (!size || *size == 0) break;
     receive({chunk.data(), *size});
     threads_.count_input(thread_, *size);

@@ -49,6 +49,8 @@ class Loan {
   virtual std::size_t input_bytes_max() const = 0;
   // REQUIRES: it sends a message to the loop.
   virtual void receive(BytesView bytes) = 0;
+  // The client has finished writing. The loop sees that too when the connection has returned.
+  virtual void end_input() {}
   // The connection has broken, so no further output can leave.
   virtual void lose() = 0;
   virtual Bytes take_output() = 0;

@@ -10,6 +10,7 @@
 
 #include "nodes/base/hash.h"
 #include "tests/network/http2/network.h"
+#include "tests/network/http2/raw_client.h"
 
 namespace plumbline::http2::test {
 namespace {
@@ -149,6 +150,34 @@ TEST_P(ServerOnThreads, AShutdownReachesEachThreadAndRefusesOnlyCallsWithoutEffe
   EXPECT_EQ(stored_.size(), ends_[GrpcCode::kOk]) << "an executed call has lost its answer";
   EXPECT_GT(ends_[GrpcCode::kUnavailable], 0);
   expect_no_effect_of_refused_calls();
+}
+
+// The answer cannot leave, so the connection cannot return to the loop by itself.
+TEST_P(ServerOnThreads, AClientThatClosesItsSocketWithAClosedWindowIsNoticed) {
+  network_.server().add("/Flood", [](Yield& yield, ServerCall call) {
+    while (call.write(yield, Bytes(100'000, 'x'))) continue;
+    return GrpcStatus();
+  });
+  EXPECT_TRUE(network_.run([&](Yield& yield, World& world, Client&) {
+    std::unique_ptr<Stream> stream = std::move(*world.streams.connect(yield, {"n1", 2379}));
+    const auto begin = [&](CallId id, const char* method) {
+      const Bytes headers = header_block(request_headers(method));
+      EXPECT_TRUE(
+          stream->write(yield, encode(Frame{Type::kHeaders, kEndHeaders, id, headers}) +
+                                   encode(Frame{Type::kData, kEndStream, id, message_prefix(0)})));
+      pause(yield, world, milliseconds(100));
+    };
+    const TaskId reader = world.tasks.spawn("reader", [&](Yield& own) {
+      std::array<char, 4096> chunk;
+      while (stream->read(own, chunk)) continue;
+    });
+    EXPECT_TRUE(stream->write(yield, kPreface + encode(Frame{Type::kSettings})));
+    begin(1, kGreeting);
+    begin(3, "/Flood");
+    stream->finish_writing();
+    pause(yield, world, milliseconds(100));
+    world.tasks.cancel(reader);
+  }));
 }
 
 TEST_P(ServerOnThreads, AKilledServerFreesWhatItsThreadsHold) {

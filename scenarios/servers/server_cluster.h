@@ -223,6 +223,7 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   const scenarios::System script_system_;
   harness::ScriptObserver* script_ = nullptr;
   scenarios::Observer* store_observer_ = nullptr;  // null with the clients of a script
+  bool has_made_mistake_ = false;
   std::map<NodeId, NodeState> nodes_state_;
   scenarios::Nemesis* nemesis_ = nullptr;
   std::function<void()> end_faults_;

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "scenarios/servers/server_cluster.h"
+#include "scenarios/system/group_observer.h"
 
 namespace plumbline::servers {
 namespace {
@@ -99,12 +100,15 @@ std::uint64_t ServerCluster::damages(NodeId node) const {
 }
 
 // A store survives one mistake at a time, and nobody can look into this one. So each mistake waits
-// until all nodes have been ready for a while.
+// until all nodes have been ready for a while. A node may be ready long before it has its data
+// back, so a further mistake also waits for the store's own observer, if there is one.
 bool ServerCluster::can_afford(FaultKind kind, NodeId node) const {
   const bool is_disturbed = std::ranges::any_of(fault_periods(), [](const auto& period) {
     return period.ended == TrueTime::never() && period.fault.kind != FaultKind::kPreempt &&
            family_of(period.fault.kind) != scenarios::FaultFamily::kOperator;
   });
+  if (has_made_mistake_ && store_observer_ != nullptr && !store_observer_->has_recovered())
+    return false;
   return SimCluster::can_afford(kind, node) && !is_disturbed && script_->has_recovered() &&
          run_->do_damaged_nodes_serve() &&
          std::ranges::all_of(nodes_state_, [this](const auto& one) {
@@ -114,6 +118,10 @@ bool ServerCluster::can_afford(FaultKind kind, NodeId node) const {
 
 void ServerCluster::disk_changed(NodeId node, FaultKind kind, bool undone) {
   if (undone) return;
+  has_made_mistake_ = true;
+  // What the observer knows is of the former disk.
+  if (auto* const group = dynamic_cast<scenarios::GroupObserver*>(store_observer_))
+    group->note_wiped(node);
   run_->note_mistake(node, kind);
   encounters_->note_mistake(node, kind);
 }

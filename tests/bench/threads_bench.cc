@@ -33,8 +33,7 @@ constexpr double kWarmSeconds = 0.3;
 // The first limit among the loop, the default number of connection threads, and all cores. It
 // assumes that the times stay the same, and that clients, disk and network keep up.
 double project(const Work& work, int cores) {
-  return 1e6 /
-         std::max({work.loop_us, work.connections_us / (cores / 2), work.processor_us / cores});
+  return 1e6 / std::max({work.loop_us, work.connections_us * 2 / cores, work.processor_us / cores});
 }
 
 struct Rival {

@@ -236,7 +236,7 @@ void Attendance::ask_for_seat(Yield& yield) {
                   "must run with their data, all must be upgraded, and no partition may depend on "
                   "its former data",
                   {Advice::Action::kPutBack, world_.self}) +
-           ". If the majority is lost for good, " + sentence_of({Advice::Action::kRecover}) +
+           ". If the majority is permanently lost, " + sentence_of({Advice::Action::kRecover}) +
            ". If this node is no member any more, add it with `plumbctl members add`");
   }
 }

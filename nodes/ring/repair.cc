@@ -147,7 +147,7 @@ void Repair::warn_of_lack() {
   options_.notice({.text = advise(options_.advised,
                                   "refuses keys, because too many of their owners lack the data",
                                   {first, world_.self}) +
-                           ". If the data is gone for good, " + sentence_of({Action::kRefill})});
+                           ". If the data is permanently lost, " + sentence_of({Action::kRefill})});
 }
 
 void Repair::conclude(Yield& yield) {

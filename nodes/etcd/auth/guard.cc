@@ -36,9 +36,9 @@ constexpr Duration kHashWaitsForLeader = seconds(1);
 constexpr std::string_view kSnapshotMethod = "/etcdserverpb.Maintenance/Snapshot";
 constexpr char kNoSnapshot[] =
     "this member reaches no leader, so a snapshot could lack acknowledged writes; ask another "
-    "member, or start a majority. If the majority is lost for good, stop the survivors, find the "
-    "latest log with `plumbd inspect DIR`, and run `plumbd recover DIR` on it (with etcd's flags: "
-    "start it with --force-new-cluster)";
+    "member, or start a majority. If the majority is permanently lost, stop the survivors, find "
+    "the latest log with `plumbd inspect DIR`, and run `plumbd recover DIR` on it (with etcd's "
+    "flags: start it with --force-new-cluster)";
 
 enum class Callers : std::uint8_t {
   kAnyone,

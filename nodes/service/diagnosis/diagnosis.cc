@@ -282,8 +282,8 @@ std::string sentence_of(const Finding& finding) {
   const std::string first = finding.problem + "; " + sentence_of(finding.advice);
   if (!finding.if_gone) return first;
   if (!finding.if_gone->accepts_loss())
-    return first + ", or " + sentence_of(*finding.if_gone) + " if it is gone for good";
-  return first + ". If that is gone for good, " + sentence_of(*finding.if_gone);
+    return first + ", or " + sentence_of(*finding.if_gone) + " if it is permanently lost";
+  return first + ". If that is permanently lost, " + sentence_of(*finding.if_gone);
 }
 
 std::uint64_t choose_store(const std::vector<Report>& reports) {

@@ -31,8 +31,10 @@ struct ShrinkArguments {
 };
 
 std::string size_text(const scenarios::ShrinkSize& size) {
+  const std::string faults = reports::counted(size.faults, "fault");
+  if (size.operations == 0) return "0 operations, " + faults;
   return reports::counted(size.operations, "operation") + " of " +
-         reports::counted(size.clients, "client") + ", " + reports::counted(size.faults, "fault");
+         reports::counted(size.clients, "client") + ", " + faults;
 }
 
 reports::Json size_json(const scenarios::ShrinkSize& size, const scenarios::Scenario& scenario) {
@@ -144,10 +146,13 @@ Exit run_shrink(const Program& program, ShrinkArguments arguments) {
   scenarios::Shrinker shrinker(
       program.systems, *file,
       {.jobs = arguments.jobs, .seconds_max = arguments.time_budget, .interrupted = interrupted});
-  scenarios::ShrinkEnd end = shrinker.shrink([](std::uint64_t trials,
-                                                const scenarios::ShrinkSize& size) {
-    print_note("after %s: %s\n", reports::counted(trials, "run").c_str(), size_text(size).c_str());
-  });
+  std::string shown;  // a step that only shortens the run leaves this text as it is
+  scenarios::ShrinkEnd end =
+      shrinker.shrink([&shown](std::uint64_t trials, const scenarios::ShrinkSize& size) {
+        if (size_text(size) == shown) return;
+        shown = size_text(size);
+        print_note("after %s: %s\n", reports::counted(trials, "run").c_str(), shown.c_str());
+      });
   const Exit exit = interrupted() ? Exit::kInterrupted : Exit::kPassed;
   if (interrupted() && end.trials == 1) return exit;
   if (!end.failed_at_all) {

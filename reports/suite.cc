@@ -78,6 +78,8 @@ class Collector {
       note(fmt::format("{} ({}, first {} of {})", caution.text, counted(caution.seeds, "seed"),
                        seed_text(caution.first.seed), caution.first.scenario));
     }
+    for (const auto& [scenario, pass] : first_passes_)
+      note(fmt::format("seed {} of {} {}", seed_text(pass.first.seed), scenario, pass.text));
     if (repeated_ > 0) note(counted(repeated_, "repeated record") + " counted once");
     std::sort(summary_.seeds.begin(), summary_.seeds.end(), [](const auto& a, const auto& b) {
       return std::tie(a.scenario, a.seed, a.future) < std::tie(b.scenario, b.seed, b.future);
@@ -100,7 +102,7 @@ class Collector {
  private:
   using ClusterKey = std::tuple<SeedVerdict, std::string, std::string>;
 
-  struct Caution {
+  struct Remark {
     std::string text;  // of the first seed
     SeedLine first;
     std::uint64_t seeds = 0;
@@ -179,12 +181,23 @@ class Collector {
     add_up(member(json, "skipped"), summary_.skipped);
     if (line.verdict == SeedVerdict::kPass) {
       passing_traits_[line.scenario].add(json);
+      keep_first_pass(json, line);
     } else {
       cluster(json, line);
     }
     summary_.properties.add(json);
     if (json.contains("further_failures")) further_failures(json, line.seed);
     summary_.seeds.push_back(std::move(line));
+  }
+
+  // The sentence of a pass says what the seed has tested. A real run has no events, and has
+  // printed its sentence already.
+  void keep_first_pass(const Json& json, const SeedLine& line) {
+    std::string sentence = text_in(json, "sentence");
+    if (sentence.empty() || line.events == 0) return;
+    const auto known = first_passes_.find(line.scenario);
+    if (known == first_passes_.end() || comes_before(line, known->second.first))
+      first_passes_[line.scenario] = {std::move(sentence), line};
   }
 
   // Each counts for its group as if it were the verdict of the seed.
@@ -205,7 +218,7 @@ class Collector {
       if (!text.is_string()) continue;
       std::string shape = text.get<std::string>();
       std::erase_if(shape, [](char c) { return c < 'a' || c > 'z'; });
-      Caution& caution = cautions_[shape.substr(0, kLettersCompared)];
+      Remark& caution = cautions_[shape.substr(0, kLettersCompared)];
       if (caution.seeds++ == 0 || comes_before(line, caution.first))
         caution = {text.get<std::string>(), line, caution.seeds};
     }
@@ -283,7 +296,8 @@ class Collector {
 
   SuiteSummary summary_;
   std::map<ClusterKey, Cluster> clusters_;
-  std::map<std::string, Caution> cautions_;
+  std::map<std::string, Remark> cautions_;
+  std::map<std::string, Remark> first_passes_;  // by scenario
   std::map<ClusterKey, TraitCounts> failing_traits_;
   std::map<std::string, TraitCounts> passing_traits_;  // by scenario
   std::map<std::string, std::string> hashes_;

@@ -158,7 +158,7 @@ void print_stop(const std::vector<std::string>& events, Inspected stop, const In
 std::string text_of_verdict(const scenarios::RunFile& file, const Replayed& replayed,
                             const ReplayComparison& comparison) {
   const scenarios::RunResult& result = replayed.result;
-  std::string text = result.verdict == scenarios::RunVerdict::kPass ? "" : result.sentence + "\n";
+  std::string text = result.sentence.empty() ? "" : result.sentence + "\n";
   for (std::size_t i = 1; i < result.stalls.size(); ++i)
     text += "  " + reports::plain(result.stalls[i].text) + "\n";
   for (const std::string_view line : reports::lines_of(result.nodes))

@@ -195,6 +195,18 @@ TEST(Suite, TheOrderOfLinesChangesNoReport) {
   EXPECT_EQ(suite_table(forward), suite_table(shuffled));
 }
 
+TEST(Suite, SaysWhatTheFirstPassOfEachScenarioHasTested) {
+  const SuiteSummary summary = summarize(
+      result_line(3, {{"sentence", "tested: 5 restarts"}}) +
+      result_line(1, failing("violation", "lin/stale")) +
+      result_line(2, {{"sentence", "tested: 2 restarts"}}) +
+      result_line(4, {{"sentence", "tested: 1 restart"}, {"scenario", "other"}}) +
+      result_line(5, {{"scenario", "store"}}) +
+      result_line(6, {{"sentence", "tested: 9 restarts"}, {"scenario", "real"}, {"events", 0}}));
+  EXPECT_THAT(summary.notes, ::testing::ElementsAre("seed 0x2 of default tested: 2 restarts",
+                                                    "seed 0x4 of other tested: 1 restart"));
+}
+
 TEST(Suite, ResultsThatCannotBeReadAreAProblemThatNamesThem) {
   const auto result = read_suite("/nonexistent/results.jsonl");
   ASSERT_FALSE(result.ok());

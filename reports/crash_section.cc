@@ -15,8 +15,8 @@ namespace plumbline::reports {
 namespace {
 
 constexpr double kNamesWidth = 230;
-constexpr double kTop = 26;
-constexpr double kLane = 26;
+constexpr double kLanesTop = 26;
+constexpr double kLaneHeight = 26;
 constexpr double kBox = 16;
 constexpr double kStep = 19;
 constexpr std::size_t kLaneNameMax = 34;
@@ -41,7 +41,7 @@ class CallFigure {
   }
 
   std::string draw() const {
-    const double bottom = kTop + kLane * static_cast<double>(lanes_.size());
+    const double bottom = kLanesTop + kLaneHeight * static_cast<double>(lanes_.size());
     const double width =
         kNamesWidth + kStep * static_cast<double>(calls_.size() + count_gaps()) + 60;
     Svg svg(width, bottom + 22, "The calls of each file, in their order");
@@ -65,9 +65,10 @@ class CallFigure {
       before = number;
       x += kStep;
     }
-    svg.line(crash_x, kTop - 6, crash_x, bottom, "window");
-    svg.text(crash_x, kTop - 10, member(crash_, "lost_power") == true ? "loss of power" : "end",
-             "broken-label", kMiddle);
+    svg.line(crash_x, kLanesTop - 6, crash_x, bottom, "window");
+    svg.text(crash_x, kLanesTop - 10,
+             member(crash_, "lost_power") == true ? "loss of power" : "end", "broken-label",
+             kMiddle);
     return "<div class=\"scroll\">" + std::move(svg).finish() + "</div>\n";
   }
 
@@ -88,7 +89,7 @@ class CallFigure {
 
   double y_of(const std::string& lane) const {
     const auto index = std::ranges::find(lanes_, lane) - lanes_.begin();
-    return kTop + kLane * (static_cast<double>(index) + 0.5);
+    return kLanesTop + kLaneHeight * (static_cast<double>(index) + 0.5);
   }
 
   void draw_call(Svg& svg, const Json& call, double x, bool is_made) const {

@@ -83,10 +83,12 @@ class Repository(unittest.TestCase):
     def test_a_name_must_not_collide_in_a_merged_unit(self):
         self.script, self.source = "lint_merged.py", "build/merged_x/unit.cc"
         self.write(self.source, f'#include "{self.root}/a/f.cc"\n#include "{self.root}/b/f.cc"\n')
-        for folder in "abc":
+        self.commit("a/f.cc", "static int twice = 1;\n")
+        self.commit("b/f.cc", "static int once = 1;\n")
+        self.expect(found=[])
+        for folder in "bc":
             self.commit(f"{folder}/f.cc", "static int twice = 1;\n")
-        self.expect("--commits", "1", found=[])
-        self.expect("--commits", "2", found=["redefinition"])
+        self.expect("--commits", "1", found=["redefinition"])
 
     def test_clang_tidy_checks_recent_changes(self):
         self.commit("a/old.cc", "")

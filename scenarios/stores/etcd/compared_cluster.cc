@@ -26,7 +26,7 @@ void forge_lease(World& world) {
   world.workers.run(Yield::never(), [&] {
     const auto engine = storage::Engine::open(Yield::never(), world, etcd::Node::kDirectory,
                                               {.group_of = mvcc::group_in});
-    PLUMB_ASSERT(engine, "the option `forgery` needs disks without faults");
+    PLUMB_ASSERT(engine, "the option `forgery` needs disks without corruption");
     etcd::EngineBackend records(**engine);
     (void)mvcc::Store(records).grant(kForgedLease, 1'000'000);
     PLUMB_ASSERT((*engine)->commit(Yield::never()) && (*engine)->flush(Yield::never()));
@@ -61,10 +61,13 @@ std::unique_ptr<Node> ComparedCluster::make_node(World& world) {
   const bool may_forge = scenario().option("forgery") != 0 && scenario().option("engine") != 0;
   if (may_forge && is_late && world.self == kForgedNode && !is_forged_ &&
       !has_loaded_state(simulation().disk(kForgedNode))) {
-    // The limit of a fault is for the node, and not for the forger.
+    // The faults of the disk are for the node, and not for the forger.
+    const sim::DiskFaults faults = simulation().disk_faults(kForgedNode);
     const bool is_limited = has_limited_disk(kForgedNode);
     if (is_limited) simulation().set_disk_capacity(kForgedNode, UINT64_MAX);
+    simulation().set_disk_faults(kForgedNode, {});
     forge_lease(world);
+    simulation().set_disk_faults(kForgedNode, faults);
     if (is_limited)
       simulation().set_disk_capacity(kForgedNode, simulation().disk(kForgedNode).reserved());
     is_forged_ = true;

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "nodes/base/assert.h"
 #include "nodes/base/crc32c.h"
 #include "nodes/fiber/fiber.h"
 #include "nodes/storage/database.h"
@@ -112,27 +113,37 @@ struct LiveFiles {
   Bytes manifest;
 };
 
+std::string name_of_manifest(std::uint64_t number) {
+  constexpr std::size_t kDigitsMin = 6;
+  const std::string digits = std::to_string(number);
+  return "MANIFEST-" + std::string(kDigitsMin - std::min(kDigitsMin, digits.size()), '0') + digits;
+}
+
 // Flushes first. The tables stay as long as `keep`.
+//
+// RocksDB lists the manifest of its last change, even if that change has failed. That file is then
+// incomplete, or names tables that are gone. The manifest of the listed tables is the one in
+// CURRENT, unless CURRENT is ahead of the list: then a job is just making a change.
 Result<LiveFiles> live_files(const Database& database, const KeepTables& keep) {
-  std::vector<rocksdb::LiveFileStorageInfo> files;
   rocksdb::LiveFilesStorageInfoOptions with_checksums;
   with_checksums.include_checksum_info = true;
   rocksdb::Status found = keep.status();
   if (found.ok()) found = database.tables->flush();
-  if (found.ok()) found = database.rocks->GetLiveFilesStorageInfo(with_checksums, &files);
-  if (!found.ok()) return status_of(found, database.path).error();
-
   LiveFiles live;
-  for (rocksdb::LiveFileStorageInfo& file : files) {
-    if (file.file_type == rocksdb::kDescriptorFile) live.manifest_name = file.relative_filename;
-    if (file.file_type == rocksdb::kTableFile) live.tables.push_back(std::move(file));
+  while (found.ok() && live.manifest_name.empty()) {
+    std::vector<rocksdb::LiveFileStorageInfo> files;
+    found = database.rocks->GetLiveFilesStorageInfo(with_checksums, &files);
+    const std::uint64_t current = *database.current_manifest;
+    live.tables.clear();
+    for (rocksdb::LiveFileStorageInfo& file : files) {
+      if (file.file_type == rocksdb::kDescriptorFile && current <= file.file_number)
+        live.manifest_name = current == 0 ? database.old_manifest : name_of_manifest(current);
+      if (file.file_type == rocksdb::kTableFile) live.tables.push_back(std::move(file));
+    }
+    PLUMB_ASSERT(current != 0 || !database.old_manifest.empty());
   }
-  const std::string folder = database.path + "/";
-  auto content = read_file(database.world.disk, folder + live.manifest_name);
-  if (!content && content.error().code == Errc::kNotFound && !database.old_manifest.empty()) {
-    live.manifest_name = database.old_manifest;
-    content = read_file(database.world.disk, folder + live.manifest_name);
-  }
+  if (!found.ok()) return status_of(found, database.path).error();
+  auto content = read_file(database.world.disk, database.path + "/" + live.manifest_name);
   if (!content) return content.error();
   live.manifest = std::move(*content);
   return live;

@@ -180,8 +180,10 @@ class WatchedFiles final : public rocksdb::FileSystemWrapper {
 
 Result<std::shared_ptr<Database>> open_on(World& world, std::string path,
                                           const std::shared_ptr<rocksdb::FileSystem>& files,
+                                          const CurrentManifest& current_manifest,
                                           const EngineOptions& options) {
   const auto database = std::make_shared<Database>(world, std::move(path));
+  database->current_manifest = current_manifest;
   const auto watched = std::make_shared<WatchedFiles>(files);
   database->env =
       make_env(world, kOpenNeedsOptionsFile ? keep_options_in_memory(watched) : watched);
@@ -226,15 +228,16 @@ Database::~Database() {
 
 Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
                                                 const EngineOptions& options) {
+  const auto named = std::make_shared<std::atomic<std::uint64_t>>();
   const auto files =
-      keep_next_table_in_memory(make_file_system(world.disk, options.open_tables_max));
-  auto database = open_on(world, path, files, options);
+      keep_next_table_in_memory(make_file_system(world.disk, options.open_tables_max, named));
+  auto database = open_on(world, path, files, named, options);
   if (database || database.error().code != Errc::kNoSpace) return database;
   const auto current = read_file(world.disk, path + "/" + kCurrent);
   if (!current) return database;
   const std::string manifest = current->substr(0, current->find('\n'));
   const auto opening = std::make_shared<OpeningFiles>(files, manifest);
-  auto without_space = open_on(world, std::move(path), opening, options);
+  auto without_space = open_on(world, std::move(path), opening, named, options);
   if (!without_space || opening->drops_files()) return database;
   (*without_space)->old_manifest = manifest;
   return without_space;

@@ -13,6 +13,7 @@
 #include "nodes/fiber/sync.h"
 #include "nodes/storage/compactor.h"
 #include "nodes/storage/engine.h"
+#include "nodes/storage/file_system.h"
 #include "nodes/storage/layers.h"
 #include "nodes/storage/recovery.h"
 #include "nodes/storage/table_writer.h"
@@ -48,6 +49,7 @@ struct Database {
   Layers layers;
   std::shared_ptr<TableWriter> tables;
   std::shared_ptr<Compactor> compactor;
+  CurrentManifest current_manifest;
   // If it was opened on a full disk: the manifest that stands for its first one (opening_files.h).
   std::string old_manifest;
   // Runs on a worker after RocksDB was closed.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
+#include <utility>
 
 #include "nodes/base/crc32c.h"
 #include "nodes/base/little_endian.h"
@@ -214,8 +215,10 @@ class NoLock final : public rocksdb::FileLock {};
 
 class PortFileSystem final : public rocksdb::FileSystem {
  public:
-  PortFileSystem(Disk& disk, std::uint64_t open_tables_max)
-      : disk_(disk), open_tables_max_(std::make_shared<std::uint64_t>(open_tables_max)) {}
+  PortFileSystem(Disk& disk, std::uint64_t open_tables_max, CurrentManifest current)
+      : disk_(disk),
+        open_tables_max_(std::make_shared<std::uint64_t>(open_tables_max)),
+        current_manifest_(std::move(current)) {}
   const char* Name() const override { return "plumbline"; }
 
   IOStatus NewSequentialFile(const std::string& path, const rocksdb::FileOptions&,
@@ -289,7 +292,7 @@ class PortFileSystem final : public rocksdb::FileSystem {
     // manifest.
     if (is_uncertain_) return IOStatus::OK();
     // After a new manifest has failed, RocksDB may take the one that still counts for obsolete.
-    if (is_manifest(path) && file_number(path) == current_manifest_) return IOStatus::OK();
+    if (is_manifest(path) && file_number(path) == *current_manifest_) return IOStatus::OK();
     return io_status_of(disk_.remove(at_once(), clean(path)));
   }
   IOStatus DeleteDir(const std::string& path, const IOOptions&, IODebugContext*) override {
@@ -311,7 +314,7 @@ class PortFileSystem final : public rocksdb::FileSystem {
     if (!synced) return io_status_of(synced);
     const Status renamed = disk_.rename(at_once(), clean(from), clean(to));
     // The temporary file has the number of the manifest that it names.
-    if (renamed && to.ends_with(kCurrent)) current_manifest_ = file_number(from);
+    if (renamed && to.ends_with(kCurrent)) *current_manifest_ = file_number(from);
     return io_status_of(renamed);
   }
   IOStatus LinkFile(const std::string& from, const std::string& to, const IOOptions&,
@@ -375,7 +378,7 @@ class PortFileSystem final : public rocksdb::FileSystem {
 
   Disk& disk_;
   const OpenTables open_tables_max_;
-  std::atomic<std::uint64_t> current_manifest_ = 0;
+  const CurrentManifest current_manifest_;
   std::atomic<bool> is_uncertain_ = false;  // which of two manifests counts
 };
 
@@ -386,7 +389,12 @@ std::shared_ptr<rocksdb::FileSystem> make_file_system(Disk& disk) {
 }
 
 std::shared_ptr<rocksdb::FileSystem> make_file_system(Disk& disk, std::uint64_t open_tables_max) {
-  return std::make_shared<PortFileSystem>(disk, open_tables_max);
+  return make_file_system(disk, open_tables_max, std::make_shared<std::atomic<std::uint64_t>>());
+}
+
+std::shared_ptr<rocksdb::FileSystem> make_file_system(Disk& disk, std::uint64_t open_tables_max,
+                                                      CurrentManifest current) {
+  return std::make_shared<PortFileSystem>(disk, open_tables_max, std::move(current));
 }
 
 }  // namespace plumbline::storage

@@ -358,6 +358,32 @@ TEST(FullDisk, TheEngineOpensAfterACompactionHasLackedSpace) {
   EXPECT_LT(failures, 6);
 }
 
+// The compaction may fail at a table, at its manifest, or at the file that names the manifest.
+TEST(FullDisk, AnImageLoadsAfterACompactionHasLackedSpace) {
+  int failures = 0;
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    std::optional<ScarceNode> node;
+    OneEngine one(seed);
+    EXPECT_TRUE(one.run([&](Yield& yield, World& own) {
+      const auto engine = Engine::open(yield, node.emplace(own, seed).world, "kv", kSmall);
+      if (!expect_ok(engine)) return;
+      for (std::uint64_t number = 1; number <= 2; ++number) {
+        expect_ok(workload::commit(**engine, number, yield));
+        expect_ok((*engine)->flush(yield));
+      }
+      node->disk.refused_percent = 30;
+      if (!(*engine)->rewrite_tables(yield, "")) ++failures;
+      node->disk.refused_percent = 0;
+      const auto image = (*engine)->checkpoint(yield);
+      if (!expect_ok(image)) return;
+      const auto loaded = Engine::load(yield, own, "other", **image, kSmall);
+      if (expect_ok(loaded)) expect_eq(workload::read_all(**loaded), workload::content_after(2));
+    }));
+  }
+  EXPECT_GT(failures, 10);
+}
+
 TEST(FullDisk, RocksDbPausesOnlyAfterAJobHasFailed) {
   std::optional<ScarceNode> node;
   OneEngine one;

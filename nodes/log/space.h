@@ -88,6 +88,9 @@ class Space {
   bool is_full() const { return state_ != State::kWritable; }
   std::uint64_t mark() const { return mark_; }
   std::uint64_t held() const { return held_; }
+  // Work that has failed may claim the reserve. An exhausted node has none to lend, and such a
+  // claim would only hide from stuck_on() how long it has been exhausted.
+  bool has_space_to_lend() const { return exhaustion_ == 0; }
   // A full node may still store copies of data that other nodes have accepted.
   // Half of the mark stays free, so that it can still rewrite its files.
   bool has_space_for_copies() const { return !is_full() || room_for_copies_ > 0; }

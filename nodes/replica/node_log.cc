@@ -134,8 +134,9 @@ void NodeLog::wait_for_space(log::SpaceClaim& waiting) {
 }
 
 log::SpaceClaim NodeLog::borrow_reserve() {
+  const bool lends = space().has_space_to_lend();
   want_space();
-  return keeper_.claim(space().mark());
+  return lends ? keeper_.claim(space().mark()) : log::SpaceClaim();
 }
 
 std::optional<log::SpaceClaim> NodeLog::admit(Yield& yield, std::uint64_t bytes) {

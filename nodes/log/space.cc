@@ -36,6 +36,10 @@ bool Space::is_due(Instant now, std::uint64_t segments, bool is_freeing) const {
   return !is_freeing && now >= measure_at_;
 }
 
+bool Space::fits_reserve_beside_work(std::uint64_t free) const {
+  return minus(free, claimed()) >= 2 * mark_;
+}
+
 Space::Update Space::measure(const Facts& facts) {
   PLUMB_ASSERT(taking_ == 0);
   mark_ = facts.state_bytes + kSegmentsInMark * segment_bytes_;

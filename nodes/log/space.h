@@ -63,6 +63,9 @@ class Space {
 
   // Whether the shell should call measure(). `is_freeing`: the store still works on `frees`.
   bool is_due(Instant now, std::uint64_t segments, bool is_freeing) const;
+  // The work that frees space needs at most the mark. With more than that beside the reserve, as
+  // after an operator has made space, the node need not wait for that work to end.
+  bool fits_reserve_beside_work(std::uint64_t free) const;
   Update measure(const Facts& facts);
   void note_taken();
   // A write has found no space.

@@ -10,15 +10,23 @@ SpaceKeeper::SpaceKeeper(World& world, const Options& options, Ports ports)
       ports_(std::move(ports)),
       space_(std::make_shared<Space>(options.segment_bytes)) {}
 
+std::uint64_t SpaceKeeper::free_bytes(Yield& yield) {
+  return is_in_memory_ ? UINT64_MAX : world_.disk.free_bytes(yield);
+}
+
+bool SpaceKeeper::must_wait_for_store(Yield& yield) {
+  return ports_.is_freeing() && !space_->fits_reserve_beside_work(free_bytes(yield));
+}
+
 Status SpaceKeeper::check(Yield& yield, Log& log) {
   const std::uint64_t segments = log.counters().segments_created;
-  const bool is_due = space_->is_due(world_.clock.now(), segments, ports_.is_freeing());
-  return is_due ? measure(yield, log) : Status();
+  const bool waits = must_wait_for_store(yield);
+  return space_->is_due(world_.clock.now(), segments, waits) ? measure(yield, log) : Status();
 }
 
 Status SpaceKeeper::measure(Yield& yield, Log& log) {
   const std::uint64_t segments = log.counters().segments_created;
-  const std::uint64_t free = is_in_memory_ ? UINT64_MAX : world_.disk.free_bytes(yield);
+  const std::uint64_t free = free_bytes(yield);
   const Space::Update update = space_->measure({.now = world_.clock.now(),
                                                 .free = free,
                                                 .state_bytes = ports_.state_bytes(),

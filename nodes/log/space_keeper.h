@@ -32,6 +32,8 @@ class SpaceKeeper {
   SpaceKeeper(World& world, const Options& options, Ports ports);
 
   const Space& space() const { return *space_; }
+  // The store is freeing space, and may need all that the disk has.
+  bool must_wait_for_store(Yield& yield);
   // Measures the disk if that is due. Errors: those of the disk, except for kNoSpace.
   Status check(Yield& yield, Log& log);
   // The same at once, for a store that frees space on that fiber.
@@ -48,6 +50,7 @@ class SpaceKeeper {
   std::optional<SpaceClaim> admit(std::uint64_t free, std::uint64_t bytes);
 
  private:
+  std::uint64_t free_bytes(Yield& yield);
   Status take(Yield& yield, Log& log, std::uint64_t bytes);
   Status carry_out(Yield& yield, Log& log, const Space::Update& update);
 

@@ -246,7 +246,7 @@ Status NodeLog::make_room_for_flush(Yield& yield) {
   if (*removed > 0) return {};
   do {
     world_.tasks.sleep_until(yield, world_.clock.now() + log::Space::kMeasureEvery);
-  } while (ports_.is_shortening() && !base_written_);
+  } while (keeper_.must_wait_for_store(yield) && !base_written_);
   return {};
 }
 

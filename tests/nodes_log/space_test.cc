@@ -97,6 +97,15 @@ TEST_F(SpaceOfNode, NodeIsStuckWhileALeaderRepeatsASnapshotThatDoesNotFit) {
   EXPECT_EQ(measure(150).take, 100U);
 }
 
+TEST_F(SpaceOfNode, ReserveFitsBesideTheWorkOnlyWithTwiceTheMarkAndAllClaims) {
+  space_.note_log_failure(now_);
+  EXPECT_FALSE(space_.fits_reserve_beside_work(199));
+  EXPECT_TRUE(space_.fits_reserve_beside_work(200));
+  space_.claim(30);
+  EXPECT_FALSE(space_.fits_reserve_beside_work(229));
+  EXPECT_TRUE(space_.fits_reserve_beside_work(UINT64_MAX));
+}
+
 TEST_F(SpaceOfNode, WorkThatOnlyWaitsForALongSnapshotIsNotStuck) {
   const Space::ClaimId waiting = space_.wait();
   space_.note_log_failure(now_);

@@ -235,7 +235,9 @@ Reply Client::call(Yield& yield, const Request& request, Instant deadline) {
   if (reply.status == 0) return reply;
   if (!expect_body(request, reply, limits_, connection_->body) ||
       !read_body(yield, reply, deadline)) {
-    return fail(std::move(reply), because(why::kCutOff, "the answer is incomplete"));
+    std::string problem = because(why::kCutOff, "the answer is incomplete");
+    if (world_.clock.now() >= deadline) problem += because(why::kLate, " at the time limit");
+    return fail(std::move(reply), std::move(problem));
   }
   mark_end(this, reply.status, reply.body);
   if (lists(reply.headers, "connection", "close")) drop();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "nodes/base/budget.h"
@@ -57,12 +58,23 @@ sim::Holdings read_books(const SimCluster& cluster, NodeId node) {
   return held;
 }
 
-std::string last_segment_of(const SimCluster& cluster, NodeId node) {
-  std::string last;
+using Paths = std::set<std::string>;
+
+Paths paths_of(const SimCluster& cluster, NodeId node, std::string_view ending) {
+  Paths paths;
   for (const auto& [path, name] : cluster.simulation().disk(node).names()) {
-    if (path.ends_with(".wal")) last = path;
+    if (path.ends_with(ending)) paths.insert(path);
   }
-  return last;
+  return paths;
+}
+
+// A node goes on writing after its restart. Its log may then reach a limit, and drop many segments
+// at once: when it begins a new one, or when the node writes the entries to a table.
+bool has_log_moved_on(const SimCluster& cluster, NodeId node, const Paths& segments,
+                      const Paths& tables) {
+  const Paths now = paths_of(cluster, node, ".wal");
+  if (!std::ranges::includes(segments, now)) return true;
+  return now != segments && !std::ranges::includes(tables, paths_of(cluster, node, ".sst"));
 }
 
 // What a node may hold beyond what it holds after a restart.
@@ -143,7 +155,7 @@ void RestCheck::read_all_books() {
       for (auto& [name, count] : held) count = std::min(count, books.held[name]);
     }
     books = {cluster_.simulation().incarnation(node), std::move(held),
-             last_segment_of(cluster_, node)};
+             paths_of(cluster_, node, ".wal"), paths_of(cluster_, node, ".sst")};
   }
 }
 
@@ -199,9 +211,8 @@ void RestCheck::compare_with_restart() {
   for (auto& [node, books] : books_) {
     if (!cluster_.is_up(node) || cluster_.simulation().incarnation(node) == books.start) continue;
     sim::Holdings fresh = read_books(cluster_, node);
-    // With that segment, a log may reach its limit, and drop many others at once.
-    if (last_segment_of(cluster_, node) != books.last_segment) {
-      cluster_.excuses().skip("the disk of a node whose log has a new segment after the restart");
+    if (has_log_moved_on(cluster_, node, books.segments, books.tables)) {
+      cluster_.excuses().skip("the disk of a node whose log has moved on after the restart");
       for (const char* const name : {"files", "bytes on its disk"}) fresh[name] = books.held[name];
     }
     for (const auto& [name, count] : books.held) {

@@ -41,7 +41,8 @@ class RestCheck {
   struct Books {
     Incarnation start;
     sim::Holdings held;
-    std::string last_segment;
+    std::set<std::string> segments;
+    std::set<std::string> tables;
   };
 
   Duration idle_within() const;

@@ -25,7 +25,7 @@ using checker::Verdict;
 
 constexpr std::size_t kFindingRowsMax = 100;
 constexpr std::size_t kCheckRowsMax = 100;
-constexpr std::size_t kKeyRowsMax = 100;
+constexpr std::size_t kKeyRowsMax = 50;
 
 std::string verdict_cell(Verdict verdict) {
   constexpr std::array<std::string_view, 3> kIcons = {"✔", "?", "✖"};

@@ -183,7 +183,7 @@ TEST(CheckPage, TheWorstOfSeveralFindingsComesFirstAndTheOthersAreListed) {
   EXPECT_THAT(findings, HasSubstr("<a href=\"#verdict\">1</a>"));
   EXPECT_EQ(occurrences(findings, "<article id=\"finding-"), 7U);
   EXPECT_EQ(occurrences(findings, "</span> unknown"), 0U) << "the unknown one comes last";
-  EXPECT_THAT(section_of(page, "keys"), HasSubstr("100 of 300 keys are listed, the worst first."));
+  EXPECT_THAT(section_of(page, "keys"), HasSubstr("50 of 300 keys are listed, the worst first."));
   EXPECT_LE(page.size(), 2'000'000U);
 }
 

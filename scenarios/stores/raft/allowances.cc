@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "scenarios/run/check_options.h"
+#include "scenarios/stores/raft/sizes.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -91,8 +92,12 @@ std::vector<Allowance> allowed_in_mvcc() {
              return std::ranges::count(drawn.workloads, "alarms", &WorkloadSpec::kind) != 0;
            },
        .reasons = {why::kUnknownOutcome}},
-      {.name = "a request waits for the slow slices of a large command",
-       .applies = [](const Scenario& drawn) { return drawn.option("slices") >= 10; },
+      // A command that spills to the disk takes some twenty syncs.
+      {.name = "a request waits for large commands, which the scenario makes slow or frequent",
+       .applies =
+           [](const Scenario& drawn) {
+             return drawn.option("slices") >= 10 || has_size(drawn, "large_commit_bytes");
+           },
        .reasons = {why::kLate}},
   };
 }

@@ -35,7 +35,8 @@ const ClientSlot& client_of(const SimCluster& cluster, const sim::Request& reque
 // As at the last attempt of an operation, which gets what is left of its time. Each request of a
 // burst may come first, and take a step.
 bool has_hardly_waited(const sim::Request& failed, const SimCluster& cluster) {
-  if (!failed.reasons.contains(why::kLate)) return false;
+  // A server that answers at the client's time limit says that the work goes on.
+  if (!has_any_reason(failed, {why::kLate, why::kStillRunning})) return false;
   const Scenario& scenario = cluster.scenario();
   const std::int64_t burst =
       std::ranges::count_if(cluster.simulation().ledger().requests(), [&](const sim::Request& one) {

@@ -101,6 +101,17 @@ class Bugs(Case):
 
 
 class Tools(Case):
+    def test_the_memory_of_the_disks_that_it_has_tried_is_used_again(self):
+        """This shard plans all disks of 24 MiB, and runs none."""
+        peak = ("import resource, subprocess, sys; status = subprocess.call(sys.argv[1:]);"
+                "print(status, resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss >> 10)")
+        ran = self.place.run(sys.executable, "-c", peak, self.place.programs / "plumbline", "crash",
+                             "--run", "dd if=/dev/zero of=$DATA/f bs=8M count=3", "--check=true",
+                             "--shard=1000/1000", "--time-budget=0", text=True, timeout=None)
+        status, mebibytes = map(int, ran.stdout.split()[-2:])
+        self.assertEqual(status, 6, ran.stderr)
+        self.assertLess(mebibytes, 500)
+
     """With the example of the manual."""
 
     def setUp(self):

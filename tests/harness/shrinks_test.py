@@ -39,7 +39,7 @@ class Shrinks(Simulated):
         told = self.tool("shrink", run, "--jobs=1", "--format=json", "--time-budget=86400",
                          code=PASSED)
         self.assertIn("identical", self.tool("replay", run / "shrunk.json", code=VIOLATION))
-        steps = re.findall(r"after (\d+) runs: (\d+) operations? of .*, (\d+) fault", told)
+        steps = re.findall(r"after (\d+) runs: (\d+) operations?\b.*, (\d+) fault", told)
         return json.loads(told.splitlines()[0]), [tuple(map(int, step)) for step in steps]
 
     def calls(self, folder):

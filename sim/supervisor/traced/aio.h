@@ -1,12 +1,11 @@
 #pragma once
 
-#include <linux/aio_abi.h>
-
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <utility>
 
+#include "sim/supervisor/traced/linux_fs.h"
 #include "sim/supervisor/traced/mirror.h"
 
 namespace plumbline::programs::supervisor {

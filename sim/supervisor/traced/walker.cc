@@ -153,7 +153,7 @@ class Walker {
       if (cause == kAtCall) {
         goes_on = make_call();
         has_arrived = breakpoint == 0 && !thread_.will_repeat_call();
-      } else if (cause == TRAP_HWBKPT) {
+      } else if (cause == kAtBreakpoint) {
         has_arrived = true;
       } else {
         goes_on = stop(status);
@@ -193,6 +193,7 @@ class Walker {
     return info.si_code;
   }
   static constexpr int kAtCall = SIGTRAP;  // the code before and after a system call
+  static constexpr int kAtBreakpoint = 4;  // TRAP_HWBKPT, which glibc 2.28 lacks
 
   bool give_up() {
     end_.kind = WalkEnd::kGaveUp;

@@ -120,6 +120,22 @@ TEST_F(RefereeTest, ASimpleTokenLivesAsLongAsItIsUsed) {
   EXPECT_EQ(objection(), "permissions");
 }
 
+TEST_F(RefereeTest, EachRequestOfAStreamIsAUseOfItsToken) {
+  pb::WatchRequest request;
+  request.mutable_progress_request();
+  Call stream = begin("ann", "Watch/Watch", request);
+  stream.received({});
+  now_ = now_ + seconds(50);
+  stream.sent(request.SerializeAsString());
+  stream.received({});
+  for (const int pause : {50, 61}) {
+    EXPECT_EQ(objection(), "");
+    now_ = now_ + seconds(pause);
+    begin_delete("c").received({});
+  }
+  EXPECT_EQ(objection(), "permissions");
+}
+
 TEST_F(RefereeTest, ARenewedLeaseMustNotExpireAtItsFirstDeadline) {
   now_ = now_ + seconds(2);
   renew();

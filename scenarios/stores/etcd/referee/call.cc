@@ -37,7 +37,7 @@ Call::Call(Referee& referee, NodeId server, const std::string& path, std::string
       accepted_before_(uses_.last_accepted),
       start_(start_now()),
       is_checked_again_(member_.has_second_protocol) {
-  ++uses_.unanswered;
+  begin_use();
 }
 
 Call::Start Call::start_now() const {
@@ -50,6 +50,7 @@ Window Call::at_member_since(const Start& start) const {
 
 void Call::sent(BytesView request) {
   request_ = request;
+  begin_use();
   Asked asked{start_now()};
   if (method_ == "Watch/Watch") {
     const auto watch = parse<pb::WatchRequest>(request);
@@ -73,6 +74,7 @@ void Call::received(BytesView response) {
   if (method_ == "Watch/Watch") return judge_watch(parse<pb::WatchResponse>(response));
   if (!std::exchange(is_answered_, true)) judge_rights(Ruling::kPermitted, response);
   judge({}, response);
+  note_use(Ruling::kPermitted);
 }
 
 void Call::ended(const http2::GrpcStatus& status) {
@@ -80,7 +82,11 @@ void Call::ended(const http2::GrpcStatus& status) {
   const bool adds_no_name =
       method_ == "Auth/UserAdd" && parse<pb::AuthUserAddRequest>(request_).name().empty();
   if (refusal == Ruling::kNoUser && adds_no_name) return;
-  if (refusal) return judge_rights(*refusal, {});
+  if (refusal) {
+    judge_rights(*refusal, {});
+    asked_.clear();
+    return note_use(*refusal);
+  }
   if (status.ok() && method_.starts_with("Lease/") && !asked_.empty()) {
     object("lease-known", "ended without an answer about lease " + std::to_string(asked_[0].lease));
   }
@@ -88,6 +94,7 @@ void Call::ended(const http2::GrpcStatus& status) {
   if (!is_about_state(status)) return;
   judge_rights(Ruling::kPermitted, {});
   judge(status.message, {});
+  note_use(Ruling::kPermitted);
 }
 
 void Call::judge(const std::string& error, BytesView response) {

@@ -55,6 +55,7 @@ class Call {
   bool may_token_be_live() const;
   bool may_token_be_dead() const;
   bool has_key_changed() const;
+  void begin_use();
   void note_use(Ruling seen);
   void judge_watch(const pb::WatchResponse& response);
 
@@ -90,7 +91,7 @@ class Call {
   const bool is_checked_again_;  // the member had the second protocol
   Bytes request_;                // the last one
   bool is_answered_ = false;
-  bool is_use_noted_ = false;
+  int open_uses_ = 0;                      // the part of this call in Uses::unanswered
   std::deque<Asked> asked_;                // and not answered yet
   std::map<std::int64_t, Asked> watches_;  // by their ids
   std::optional<pb::KeyValue> leader_;     // that Observe has reported last

@@ -29,7 +29,6 @@ void Call::judge_rights(Ruling seen, BytesView response) {
   const bool calls_others = method_.starts_with("Lock/") || method_.starts_with("Election/");
   if (calls_others && seen == Ruling::kInvalidToken && has_key_changed()) return;
   expect_ruling(seen, needs, needs.is_local ? at_member_since(start_) : since(start_));
-  if (needs.caller != Needs::Caller::kAnyone) note_use(seen);
 }
 
 void Call::expect_ruling(Ruling seen, const Needs& needs, Window window) {
@@ -64,7 +63,7 @@ bool Call::may_token_be_live() const {
   if (left >= now) return true;
   TrueTime until = TrueTime() + drift_.most(std::max(left, Duration()));
   if (!referee_.options_.has_operator_key) {
-    const int others = uses_.unanswered - (is_use_noted_ ? 0 : 1);
+    const int others = uses_.unanswered - open_uses_;
     until =
         std::max(until, uses_.may_last_until) + drift_.most(referee_.options_.token_ttl) * others;
   }
@@ -86,9 +85,17 @@ bool Call::has_key_changed() const {
       [&](Index index) { return ledger_.accounts_at(index).key != referee_.accounts().key; });
 }
 
+// The beginning of a call is a use of its token, and so is each of its requests.
+void Call::begin_use() {
+  ++open_uses_;
+  ++uses_.unanswered;
+}
+
+// An answer shows that the member has made all uses, except those of requests that still wait.
 void Call::note_use(Ruling seen) {
-  if (std::exchange(is_use_noted_, true)) return;
-  --uses_.unanswered;
+  if (needs_of(method_, request_).caller == Needs::Caller::kAnyone) return;
+  const int waiting = static_cast<int>(asked_.size());
+  uses_.unanswered -= std::exchange(open_uses_, waiting) - waiting;
   // A member that lags may still accept a token whose user is gone.
   if (seen == Ruling::kInvalidToken && (!claims_ || !may_token_be_live())) return;
   uses_.may_last_until = referee_.recorder_.now() + drift_.most(referee_.options_.token_ttl);
@@ -100,11 +107,11 @@ void Call::note_use(Ruling seen) {
 void Call::judge_watch(const pb::WatchResponse& response) {
   // Before it refuses a watch, a member tries to catch up for longer than this.
   constexpr Duration kCatchingUp = seconds(3);
-  note_use(Ruling::kPermitted);
   if (response.created() && !asked_.empty()) {
     watches_[response.watch_id()] = asked_.front();
     asked_.pop_front();
   }
+  if (response.events().empty()) note_use(Ruling::kPermitted);
   const auto watch = watches_.find(response.watch_id());
   if (watch == watches_.end()) return;
   const Start& start = watch->second.start;

@@ -199,9 +199,13 @@ class FullDisks {
         capacity_.at(all[0]->id) < capacity_.at(all[1]->id))
       resize(*all[0], kLargeDiskFactor * small_bytes_);
     if (std::string_view(site_.kind.name) != "mvcc") return;
+    // A member that lags may be rebuilt only after the others have shrunk. So those do not wait.
+    std::vector<Machine*> left = site_.in_service();
     for (const Machine* const one : site_.in_service())
-      expect(one->clients.host + " cannot defragment",
-             [&] { return compact_and_defragment(call(*one)); });
+      expect(one->clients.host + " cannot defragment", [&] {
+        std::erase_if(left, [&](const Machine* any) { return compact_and_defragment(call(*any)); });
+        return std::ranges::count(left, one) == 0;
+      });
   }
 
   void start_empty(Machine& machine, std::uint64_t bytes) {

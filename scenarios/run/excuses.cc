@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "scenarios/run/sim_cluster.h"
+#include "scenarios/run/sim_run.h"
 #include "scenarios/spec/timeouts.h"
 
 namespace plumbline::scenarios {
@@ -108,7 +109,9 @@ TrueTime Excuses::last_round() {
     skip("the last round of a client");
     return TrueTime::never();
   }
-  overtime_ = late_effects_ = std::max(Duration(), calm - cluster_.now());
+  // Not from now on: the same effects may have held up the client that asks.
+  const TrueTime peace = TrueTime() + final_phase_of(scenario);
+  overtime_ = late_effects_ = std::max(Duration(), calm - peace);
   return last_round_ = std::max(
              calm + settling, cluster_.now() + microseconds(scenario.network.slow_latency_us.low));
 }

@@ -113,12 +113,7 @@ std::optional<Violation> ComparedCluster::violation() const {
 }
 
 bool ComparedCluster::misses_forgery() const {
-  if (!is_forged_ || is_found_ || replaced_.contains(kForgedNode)) return false;
-  // The start may have replaced the forged state by a snapshot that the member had received before.
-  const replica::Replica* const member = replica_of(simulation(), kForgedNode);
-  if (member == nullptr) return true;
-  const etcd::Machine& machine = etcd::machine_of(*member->group(member->options().group));
-  return machine.live()->leases.end_of(kForgedLease) != Instant();
+  return is_forged_ && !is_found_ && !replaced_.contains(kForgedNode);
 }
 
 bool ComparedCluster::has_recovered(const std::set<NodeId>& outside) const {

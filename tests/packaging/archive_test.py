@@ -17,6 +17,8 @@ from support import PATIENT_CTL, Cluster, installed
 
 PLACE = "opt/my tools"
 TOOLCHAIN = installed.ROOT / "build/conda/toolchain"
+# A node gets such variables, and their lengths move the points at which it is preempted.
+VARIABLES = ["env", "-i", "PATH=/usr/sbin:/usr/bin", "HOME=/"]
 # The Go program is static, so it is the same node on each system. It has a bug.
 CAMPAIGNS = {"stores": (["--seeds", "10"], 0),
              "program": (["--bin", "/tmp/node", "-w", "broadcast", "--seeds", "3"], 1)}
@@ -64,7 +66,7 @@ class WithArchive:
 
 class InDebian(WithArchive):
     def words_for(self, *words):
-        return self.in_root("cd /; exec " + shlex.join(words), debian_test.USER)
+        return self.in_root("cd /; exec " + shlex.join([*VARIABLES, *words]), debian_test.USER)
 
     def check_template(self):
         """Last, because it installs a compiler."""
@@ -103,7 +105,8 @@ class OnlyGlibc(installed.Case):
         self.call("cp", "-a", "/dev/null", "/dev/urandom", self.root / "dev")
 
     def words_for(self, *words):
-        return ["unshare", f"--mount-proc={self.root}/proc", "chroot", self.root, *words]
+        return [*VARIABLES, "unshare", f"--mount-proc={self.root}/proc", "chroot", self.root,
+                *words]
 
 
 class OldestGlibc(WithArchive, OnlyGlibc):

@@ -316,7 +316,8 @@ class AllStores(Case):
         for store in self.STORES:
             self.assertIn(f">{store}<", table)
             self.assertIn(f"| {store} |", self.read("out/suite.md"))
-        self.assertEqual(self.sim("--seeds", 5).stdout, told)
+        again = self.sim("--seeds", 5).stdout
+        self.assertEqual(re.subn(r"note: skipped 5 seeds .*\n", "", again), (told, 1))
         self.assertEqual(len(self.results("out")), 5)
 
     def test_one_of_five_shards_tests_several_stores(self):

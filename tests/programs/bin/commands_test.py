@@ -33,7 +33,7 @@ PUBLISHED = [
     "pn-counter --time-limit 30 --rate 10 --nemesis partition",
     f"kafka --node-count 1 {BUSY}",
     f"txn-rw-register --node-count 1 {BUSY} --consistency-models read-uncommitted",
-    f"txn-rw-register --node-count 2 {BUSY} --consistency-models read-committed {TOTAL}",
+    f"txn-rw-register available --node-count 2 {BUSY} --consistency-models read-committed {TOTAL}",
     "txn-list-append --time-limit 30 --node-count 1 --concurrency 10n --rate 100",
     "txn-list-append --time-limit 10 --node-count 2 --rate 1",
     "txn-list-append --time-limit 10 --node-count 2 --rate 100 --consistency-models serializable",
@@ -153,8 +153,7 @@ class Long(Maelstrom):
     def test_correct_nodes_pass_the_published_commands(self):
         for line in PUBLISHED:
             with self.subTest(line):
-                is_local = BUSY in line or "--node-count 1 " in line
-                told = self.maelstrom(line, node=SINGLE if is_local else NODES)
+                told = self.maelstrom(line, node=SINGLE if "--node-count 1 " in line else NODES)
                 self.assertNotIn("caution", told)
 
 

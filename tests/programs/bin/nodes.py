@@ -1,4 +1,4 @@
-"""A node for each workload: nodes.py WORKLOAD [wrong]."""
+"""A node for each workload: nodes.py WORKLOAD [wrong | available]."""
 
 import copy
 import pathlib
@@ -71,6 +71,35 @@ class Gossip(Node):
         self.reply(message, **answers.get(sys.argv[1], {"value": sum(values)}))
 
 
+class Registers(Gossip):
+    """Answers each transaction at once, and spreads its writes. The latest Lamport time wins."""
+    clock = 0
+    latest = {}
+
+    def take(self, clock, name, writes):
+        self.clock = max(self.clock, clock)
+        for key, value in writes:
+            self.latest[key] = max(self.latest.get(key, ()), (clock, name, value))
+
+    def on_gossip(self, message):
+        for fact in message["body"]["facts"].values():
+            self.take(*fact)
+        self.reply(message)
+
+    def on_txn(self, message):
+        steps, writes = message["body"]["txn"], {}
+        for step in steps:
+            function, key, value = step
+            if function == "w":
+                writes[key] = value
+            else:
+                step[2] = writes.get(key, self.latest.get(key, [None])[-1])
+        fact = [self.clock + 1, self.name, list(writes.items())]
+        self.facts[f"{self.name}-{self.clock}"] = fact
+        self.take(*fact)
+        self.reply(message, txn=steps)
+
+
 class Proxy(Node):
     """Wrong: its store is only sequentially consistent."""
 
@@ -133,4 +162,5 @@ class OneKey(Node):
 
 
 {"echo": Echo, "unique-ids": Ids, "lin-kv": Proxy, "kafka": OneKey, "txn-list-append": OneKey,
- "txn-rw-register": OneKey}.get(sys.argv[1], Gossip)().run()
+ "txn-rw-register": Registers if "available" in sys.argv else OneKey
+ }.get(sys.argv[1], Gossip)().run()

@@ -103,7 +103,8 @@ class FullDisks {
     fill();
     // Whatever the store has accepted can be rebuilt on a volume of the same size.
     if (are_equal) {
-      for (Machine* const one : site_.in_service()) start_empty(*one, small_bytes_);
+      for (std::vector<Machine*> left = smallest_first(); !left.empty();)
+        start_empty(take_most_lagging(left), small_bytes_);
     }
     switch (draw(3)) {
       case 0: delete_ballast(); break;
@@ -221,15 +222,19 @@ class FullDisks {
     });
   }
 
+  // As the manual says, a node that lags gets its new disk first: a majority cannot count on it.
+  Machine& take_most_lagging(std::vector<Machine*>& machines) {
+    Overview overview = console_.status();
+    Machine* const next = *std::ranges::min_element(
+        machines, {}, [&](const Machine* one) { return overview.last_index[one->id]; });
+    std::erase(machines, next);
+    return *next;
+  }
+
   // Clients go on writing, which must not use up the reserves of the nodes that are still small.
   void replace_disks() {
-    // As the manual says, a node that lags comes first.
     for (std::vector<Machine*> small = smallest_first(); !small.empty();) {
-      Overview overview = console_.status();
-      const auto next = std::ranges::min_element(
-          small, {}, [&](const Machine* one) { return overview.last_index[one->id]; });
-      start_empty(**next, kLargeDiskFactor * small_bytes_);
-      small.erase(next);
+      start_empty(take_most_lagging(small), kLargeDiskFactor * small_bytes_);
       fill();
     }
   }

@@ -212,6 +212,9 @@ class Gateway(unittest.TestCase):
             yield {**parsed(second.stdout.readline()), "header": "etcd's is of an earlier read"}
             post(server, "lock/unlock", f'{{"key":<{name}/1a>}}')
             self.assertRegex(third.stdout.readline(), f"^{name}/")
+            # Once accounts are enabled, only etcd 3.4 would renew this session, which has no user.
+            third.send_signal(signal.SIGINT)
+            wait_for_keys(name, 0)
 
     def operations(self, server):
         member = json.loads(curl(server, "/v3/maintenance/status", "-d", "")[1])["leader"]

@@ -24,9 +24,13 @@ std::optional<diagnosis::Report> Console::ask_report(const Machine& machine, boo
     return diagnosis::report_of_ring(machine.clients.host, body);
   }
   const std::optional<wire::Status> status = ask_status(machine);
-  is_changing |= !status || status->leader() == 0 || !status->members().learners().empty() ||
-                 !status->members().outgoing().empty();
-  return status ? std::optional(diagnosis::report_of(machine.clients.host, *status)) : std::nullopt;
+  is_changing |= !status || status->leader() == 0;
+  if (!status) return std::nullopt;
+  // A full follower may have no space for the entry that has ended a change.
+  const bool may_be_outdated = status->disk_full() && status->leader() != status->node();
+  is_changing |= !may_be_outdated &&
+                 status->members().learners_size() + status->members().outgoing_size() != 0;
+  return diagnosis::report_of(machine.clients.host, *status);
 }
 
 Overview Console::status() {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "network/http2/canceller.h"
 #include "network/http2/connection.h"
@@ -80,6 +81,19 @@ CallOptions with_certified_name(CallOptions options, const std::string& name) {
   return options;
 }
 
+// REQUIRES: the client is in a pool.
+std::size_t calls_of(const std::shared_ptr<Client>& client) { return client.use_count() - 1; }
+
+// For one call, which may outlive the pool.
+std::shared_ptr<Client> lend(const std::shared_ptr<Client>& client,
+                             const std::weak_ptr<std::vector<std::shared_ptr<Client>>>& from) {
+  return {client.get(), [client, from](Client*) {
+            const auto pool = from.lock();
+            if (pool != nullptr && pool->size() > 1 && calls_of(client) == 1)
+              std::erase(*pool, client);
+          }};
+}
+
 // The result shares the ownership of its client.
 std::shared_ptr<ClientCall> begin_with(Yield& yield, const std::shared_ptr<Client>& client,
                                        const std::string& method, const CallOptions& options) {
@@ -126,7 +140,7 @@ LocalClient::Beginning LocalClient::call_for_parts(Yield& yield, const std::stri
   call->finish_writing();
   std::optional<Bytes> message = call->read(yield);
   if (message && length_announced_by(*message)) {
-    std::erase(for_replies_, client);  // later replies must not wait for the reader of the parts
+    std::erase(*for_replies_, client);  // later replies must not wait for the reader of the parts
     return {{.message = std::move(*message)}, std::move(call)};
   }
   GrpcStatus status = call->wait_for_status(yield);
@@ -137,18 +151,16 @@ LocalClient::Beginning LocalClient::call_for_parts(Yield& yield, const std::stri
            .room = call->room_of_message()}};
 }
 
-std::shared_ptr<Client> LocalClient::take_from(Pool& pool, std::size_t calls_max) {
-  const auto calls_of = [](const std::shared_ptr<Client>& client) {
-    return static_cast<std::size_t>(client.use_count() - 1);
-  };
-  while (pool.size() > 1 && calls_of(pool.back()) == 0) pool.pop_back();
-  for (const std::shared_ptr<Client>& client : pool) {
+std::shared_ptr<Client> LocalClient::take_from(const std::shared_ptr<Pool>& pool,
+                                               std::size_t calls_max) {
+  for (const std::shared_ptr<Client>& client : *pool) {
     // The budget decides whose turn it is, so no reply may queue within a connection.
-    if (calls_of(client) < calls_max && !client->waits_for_room()) return client;
+    if (calls_of(client) < calls_max && !client->waits_for_room()) return lend(client, pool);
   }
   ClientOptions options;
   options.limits.long_message_bytes = SIZE_MAX;  // so that no call waits for the reader of another
-  return pool.emplace_back(std::make_shared<Client>(world_, Address{"localhost", 0}, options));
+  pool->push_back(std::make_shared<Client>(world_, Address{"localhost", 0}, options));
+  return lend(pool->back(), pool);
 }
 
 Result<std::unique_ptr<Listener>> LocalClient::listen(const Address& /*address*/) {

@@ -33,17 +33,18 @@ class LocalClient : private Streams {
                            const CallOptions& options, const std::string& certified = {});
 
  private:
-  // Each open call shares the ownership of its client.
+  // Each open call shares the ownership of its client. A client without calls stays in its pool
+  // only if it is the last one.
   using Pool = std::vector<std::shared_ptr<Client>>;
 
   Result<std::unique_ptr<Listener>> listen(const Address& address) override;
   Result<std::unique_ptr<Stream>> connect(Yield& yield, const Address& address) override;
-  std::shared_ptr<Client> take_from(Pool& pool, std::size_t calls_max);
+  std::shared_ptr<Client> take_from(const std::shared_ptr<Pool>& pool, std::size_t calls_max);
 
   World world_;  // with these streams
   Server& server_;
-  Pool for_replies_;
-  Pool for_streams_;
+  std::shared_ptr<Pool> for_replies_ = std::make_shared<Pool>();
+  std::shared_ptr<Pool> for_streams_ = std::make_shared<Pool>();
 };
 
 // The name in the verified certificate of the caller, also if a LocalClient calls for it.

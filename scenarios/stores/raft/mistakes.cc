@@ -192,6 +192,7 @@ void RaftCluster::follow_healing(NodeId node) {
         return other != node && is_forgetful(other) && identities_.at(other).has_lacked_space;
       });
       identity.has_lacked_space = lacks_space;
+      excuses().note_handling(node);  // it restarts by itself
       if (!lacks_space || is_second) {
         fail("healthy-member-stays",
              name_of(node) + " gives up the data of " + raft::describe(identity.replica) +

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/outline.h"
@@ -63,8 +64,10 @@ Executor::Pending Executor::begin(Yield& yield, const http2::ServerCall& call,
 
 http2::GrpcStatus Executor::check_write(Yield& yield, const Request& request,
                                         const Review& reviewed, Instant deadline) {
-  if (request.message.size() > limits_.bytes)
-    return {http2::GrpcCode::kInvalidArgument, "etcdserver: request is too large"};
+  if (request.message.size() > limits_.bytes) {
+    return {http2::GrpcCode::kInvalidArgument,
+            because(why::kLargeMessage, "etcdserver: request is too large")};
+  }
   if (!responses_.may_be_too_large(reviewed)) return {};
   const replica::Reply ready = catch_up(yield, deadline);
   return ready.how == replica::Ended::kDone ? responses_.check(yield, request) : failure_of(ready);

@@ -1,7 +1,7 @@
 plumbline_descriptors(test_wire_descriptors wire_descriptors wire/messages)
 plumbline_tests(test_scenarios_mvcc
   DEPS scenarios_mvcc scenarios_map scenarios_controller scenarios_ring scenarios_partition
-    scenarios_explore scenarios_run sim_tripwire sim_rocksdb
+    scenarios_explore scenarios_procedures scenarios_run sim_tripwire sim_rocksdb
   LIBS test_wire_descriptors ${CMAKE_DL_LIBS})
 set_target_properties(test_scenarios_mvcc PROPERTIES ENABLE_EXPORTS ON)
 

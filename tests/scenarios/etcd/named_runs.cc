@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "scenarios/explore/seed_job.h"
+#include "scenarios/procedures/system.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/stores/controller/controller_system.h"
 #include "scenarios/stores/etcd/mvcc_system.h"
@@ -50,8 +51,11 @@ Names scenario_files() {
 }
 
 RunRequest request_named(const std::string& run) {
-  static const Systems systems("plumbline", {map_system(), mvcc_system(), controller_system(),
-                                             ring_system(), partition_system()});
+  using procedures::with_procedures;
+  static const Systems systems(
+      "plumbline", {with_procedures(map_system()), with_procedures(mvcc_system()),
+                    with_procedures(controller_system()), with_procedures(ring_system()),
+                    with_procedures(partition_system())});
   Result<Scenario> scenario = load_scenario(kSuites + file_of(run));
   PLUMB_ASSERT(scenario.ok() && systems.complete(*scenario, scenario->name).ok());
   return draw_request(systems, *scenario, std::stoull(run.substr(run.find(' '))));

@@ -51,6 +51,9 @@ struct Tap {
 
 Tap* tap = nullptr;
 
+// A client may have tasks and routes too, but they are no parts of the store.
+bool taps_running_machine() { return tap != nullptr && sim::running_context().starts_with("[n"); }
+
 bool breaks(const std::string& part) {
   if (!tap->sabotage.is_active()) return false;
   tap->parts.met_while_active.insert(part);
@@ -119,7 +122,7 @@ void sabotage_frame(wire::ClientRequest& request) {
 
 TaskId tap_spawn_task(fiber::Scheduler* scheduler, const char* name,
                       UniqueFunction<void(Yield&)> body) {
-  if (tap != nullptr && sim::running_context().starts_with("[n")) {
+  if (taps_running_machine()) {
     const std::string task = std::string("task ") + name;
     tap->parts.tasks_and_frames.insert(task);
     if (breaks(task)) body = [](Yield&) {};
@@ -129,7 +132,8 @@ TaskId tap_spawn_task(fiber::Scheduler* scheduler, const char* name,
 
 void tap_add_route(http1::Server* server, std::string method, const std::string& path,
                    http1::Server::Handler run) {
-  if (tap == nullptr) return real_add_route(server, std::move(method), path, std::move(run));
+  if (!taps_running_machine())
+    return real_add_route(server, std::move(method), path, std::move(run));
   // One handler relays all methods of gRPC, and one answers all preflights.
   const std::string route = "route " + method + " " +
                             (tap->parts.served.contains("method " + path) ? "(any method of gRPC)"

@@ -98,6 +98,16 @@ std::vector<std::string> choose_varied(std::vector<std::string> runs,
   return chosen;
 }
 
+// Many runs use some parts that only one scenario depends on. Returns a run of it for each.
+std::map<std::string, std::string> read_homes() {
+  std::map<std::string, std::string> homes;
+  for (const std::string& line : lines_in(std::ifstream("homes.txt"))) {
+    const std::size_t colon = line.find(": ");
+    homes[line.substr(0, colon)] = line.substr(colon + 2);
+  }
+  return homes;
+}
+
 std::vector<Trial> list_trials(bool needs_fault) {
   Names runs = runs_of_round(scenario_files(), 0);
   runs.merge(lines_in(std::ifstream("senders.txt")));
@@ -127,10 +137,12 @@ std::vector<Trial> list_trials(bool needs_fault) {
       "route "
       "(GET|OPTIONS)|Get|List|/Range|Status|Hash|Watch|Observe|/"
       "Leader|TimeToLive|Leases|Scan|Locate|Binlog|/Plan|/grpc[.]");
+  const std::map<std::string, std::string> homes = read_homes();
   std::vector<Trial> trials;
   for (auto& [name, its_users] : users) {
     if (needs_fault && users_in_faults.contains(name)) its_users = users_in_faults.at(name);
-    its_users = choose_varied(its_users, traits);
+    its_users =
+        homes.contains(name) ? std::vector{homes.at(name)} : choose_varied(its_users, traits);
     const std::string part = name.substr(name.find(' ') + 1);
     if (!part.starts_with("task "))
       trials.push_back({name + " refuses", {part, true}, its_users, needs_fault});

@@ -34,6 +34,7 @@ class SimDisk final : public Disk {
   Status sync_directory(Yield& yield, std::string_view path) override;
   Result<std::vector<std::string>> list(Yield& yield, std::string_view path) override;
   std::uint64_t free_bytes(Yield& yield) override;
+  std::uint64_t used_bytes(Yield& yield) override;
 
   // The node dies: what its calls in flight leave behind.
   void crash_in_flight();

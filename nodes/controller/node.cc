@@ -108,8 +108,7 @@ class NodeStore final : public replica::Store {
 };
 
 Node::Node(World& world, replica::ReplicaOptions replica, Options options)
-    : StoreNode(world, std::make_unique<NodeStore>(world, std::move(options)),
-                {std::move(replica)}) {}
+    : StoreNode(world, {std::move(replica)}, std::move(options)) {}
 
 Node::~Node() = default;
 

@@ -79,7 +79,7 @@ class NodeStore final : public replica::Store {
 };
 
 Node::Node(World& world, replica::ReplicaOptions replica, const Options& options)
-    : StoreNode(world, std::make_unique<NodeStore>(world, options), {std::move(replica)}) {}
+    : StoreNode(world, {std::move(replica)}, options) {}
 
 Node::~Node() = default;
 

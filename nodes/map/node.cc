@@ -54,8 +54,7 @@ Node::Node(World& world, replica::ReplicaOptions replica)
 
 Node::Node(World& world, const std::vector<replica::ReplicaOptions>& groups,
            std::optional<service::FrontOptions> front)
-    : StoreNode(world, std::make_unique<NodeStore>(world, groups.at(0), std::move(front)), groups) {
-}
+    : StoreNode(world, groups, groups.at(0), std::move(front)) {}
 
 Node::~Node() = default;
 

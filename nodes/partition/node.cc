@@ -233,8 +233,7 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
 };
 
 Node::Node(World& world, replica::ReplicaOptions replica, Options options)
-    : StoreNode(world, std::make_unique<NodeStore>(world, std::move(options)),
-                {registry_group(std::move(replica))}) {}
+    : StoreNode(world, {registry_group(std::move(replica))}, std::move(options)) {}
 
 Node::~Node() = default;
 

@@ -123,6 +123,7 @@ void Group::publish(const Applied& applied) {
   const raft::Entry& entry = applied.entry;
   applied_ = applied.index;
   replay_.note_applied(applied_, entry.term);
+  lag_.note_applied(applied_, world_.clock.now());
   snapshots_.note_applied(entry.payload.size() + kEntryOverhead);
   world_.trace.emit(kApplied, applied.index.value, entry.term.value, applied.revision.value,
                     applied.digest);

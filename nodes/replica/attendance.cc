@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/replica/member_file.h"
 #include "nodes/replica/origin_file.h"
 #include "nodes/replica/stamp_codec.h"
 #include "nodes/world/aside.h"
@@ -14,6 +15,8 @@ namespace {
 constexpr trace::Kind kHasForgotten{"replica.has_forgotten",
                                     "learns from n{a} that r{b} has forgotten something"};
 constexpr trace::Kind kSeated{"replica.seated", "returns as r{a}"};
+constexpr trace::Kind kGivesUp{"replica.gives_up", "gives up the state of r{a} for space"};
+const trace::Probe kStateGivenUp{"replica.state_given_up", trace::Probe::Need::kOptional};
 const trace::Probe kLossNoticed{"replica.loss_noticed", trace::Probe::Need::kOptional};
 const trace::Probe kReturned{"replica.returned", trace::Probe::Need::kOptional};
 
@@ -27,11 +30,13 @@ constexpr int kAdviseAfterElections = 5;
 
 }  // namespace
 
-Attendance::Attendance(World& world, NodeLog& log)
-    : world_(world),
-      stamped_world_{world.self,    world.incarnation, world.clock,      world.tasks,
-                     *this,         world.streams,     world.disk,       world.random,
-                     world.workers, world.trace,       memory_of(world), world.connection_threads},
+Attendance::Attendance(HeldSpace& disk, NodeLog& log)
+    : disk_(disk),
+      world_(disk.world()),
+      stamped_world_{
+          world_.self,    world_.incarnation, world_.clock,      world_.tasks,
+          *this,          world_.streams,     world_.disk,       world_.random,
+          world_.workers, world_.trace,       memory_of(world_), world_.connection_threads},
       log_(log) {}
 
 witness::Witness::Local Attendance::local() const {
@@ -40,12 +45,12 @@ witness::Witness::Local Attendance::local() const {
 
 void Attendance::send(NodeId to, MessageLabel label, Bytes payload) {
   if (!takes_part()) return;
-  if (witness_) payload = put_stamp(stamp_for(to), payload);
+  if (witness_) payload = put_stamp(witness_->stamp_for(to, local()), payload);
   world_.transport.send(to, label, std::move(payload));
 }
 
 void Attendance::send_stamp(NodeId to, bool asks) {
-  witness::Stamp stamp = stamp_for(to);
+  witness::Stamp stamp = witness_->stamp_for(to, local());
   stamp.asks = asks;
   world_.transport.send(to, {"stamp", ++stamps_sent_, 0}, put_stamp(stamp, {}));
 }
@@ -87,7 +92,7 @@ bool Attendance::admit(NodeId from, BytesView& payload) {
   }
   if (verdict != Verdict::kDeliver) {
     carry_out(verdict, from);
-  } else if (!(stamp && gives_up_by(from, *stamp)) && !payload.empty()) {
+  } else if (!payload.empty()) {
     if (has_called_roll_) return true;
     waiting_bytes_ += payload.size();
     if (waiting_bytes_ <= kWaitingBytesMax) waiting_.emplace_back(from, payload);
@@ -126,6 +131,34 @@ void Attendance::carry_out(Verdict verdict, NodeId from) {
   }
   past_ = witness_->past();
   world_.tasks.spawn("return", [this, reason](Yield& yield) { store_and_restart(yield, reason); });
+}
+
+bool Attendance::would_replace(NodeId node) const {
+  const raft::Raft& core = *group_->core();
+  // A group with the first protocol gives a node no new replica.
+  if (!core.may_change_members() || group_->protocol() == raft::kFirstProtocol) return false;
+  ReplicaId latest;
+  for (const raft::Seat& seat : core.configuration().seats) {
+    if (seat.node == node) latest = seat.id;
+  }
+  return latest && !(is_needed_ && is_needed_(latest));
+}
+
+void Attendance::give_up(Yield& yield, std::uint64_t further_bytes) {
+  witness_->give_up();
+  past_ = witness_->past();
+  world_.trace.reached(kStateGivenUp);
+  world_.trace.emit(kGivesUp, past_.replica.value);
+  // On a file system that copies on write, even this record needs space.
+  for (Status written = write_member_file(yield, world_.disk, past_);
+       !written && written.error().code == Errc::kNoSpace;
+       written = write_member_file(yield, world_.disk, past_)) {
+    log_.wait_to_begin(yield);
+  }
+  disk_.take_free(yield, further_bytes);
+  store_and_restart(yield,
+                    "the leader's snapshot does not fit beside its state, and a majority has all "
+                    "of that; it deletes its state, and is rebuilt as a new replica");
 }
 
 void Attendance::advance() {

@@ -9,9 +9,9 @@
 
 #include "nodes/fiber/sync.h"
 #include "nodes/raft/witness/founding.h"
-#include "nodes/raft/witness/giving_up.h"
 #include "nodes/raft/witness/witness.h"
 #include "nodes/replica/group.h"
+#include "nodes/replica/held_space.h"
 #include "nodes/replica/node_log.h"
 #include "nodes/world/world.h"
 
@@ -22,7 +22,7 @@ namespace plumbline::replica {
 // stamp.
 class Attendance : public Transport {
  public:
-  Attendance(World& world, NodeLog& log);
+  Attendance(HeldSpace& disk, NodeLog& log);
 
   // For the groups.
   World& world() { return stamped_world_; }
@@ -61,12 +61,17 @@ class Attendance : public Transport {
   void keep_replicas(std::function<bool(ReplicaId)> is_needed) {
     is_needed_ = std::move(is_needed);
   }
-  // A leader lets a node give up its state only if one of this size would fit there.
-  void set_state_bytes(std::function<std::uint64_t(NodeId)> bytes) {
-    state_bytes_ = std::move(bytes);
-  }
-  // Called again and again while the disk is full.
-  void disk_stays_full();
+  // For OwnCopy.
+  std::set<NodeId> other_nodes() const;
+  // The files and folders of the node's state.
+  Result<std::vector<std::string>> names_of_replica(Yield& yield) const;
+  // This node leads, and would give that node a new replica if it returned without its data.
+  bool would_replace(NodeId node) const;
+  bool may_give_up() const { return witness_ && takes_part() && options().heals; }
+  // The node starts again without its state, and returns as a new replica. It needs
+  // `further_bytes` beside the space of that state. REQUIRES: may_give_up().
+  void give_up(Yield& yield, std::uint64_t further_bytes);
+
   bool takes_part() const { return !witness_ || witness_->takes_part(); }
   bool has_forgotten() const { return past_.stage != witness::Past::Stage::kMember; }
   // After each step of the first group.
@@ -80,24 +85,19 @@ class Attendance : public Transport {
   bool admit(NodeId from, BytesView& payload);
   void carry_out(Verdict verdict, NodeId from);
   void send_stamp(NodeId to, bool asks);
-  std::set<NodeId> other_nodes() const;
   void listen_before_founding(Yield& yield);
   void ask_for_seat(Yield& yield);
   void notice(const std::string& text) const;
 
-  // attendance_space.cc
-  witness::Stamp stamp_for(NodeId to);
-  witness::Stuck stuck() const;
-  bool gives_up_by(NodeId from, const witness::Stamp& stamp);
-
   // attendance_start.cc
-  Result<std::vector<std::string>> names_of_replica(Yield& yield) const;
   bool is_active() const;
   void prepare_founding();
   Status set_data_aside(Yield& yield);
+  Status hold_space_of(Yield& yield, std::vector<std::string> names);
   void store_and_restart(Yield& yield, const std::string& reason);
   bool halt(const std::string& reason);
 
+  HeldSpace& disk_;
   World& world_;
   World stamped_world_;
   NodeLog& log_;
@@ -114,14 +114,6 @@ class Attendance : public Transport {
   std::size_t waiting_bytes_ = 0;
   std::uint64_t stamps_sent_ = 0;  // without a message
   std::set<NodeId> told_outdated_;
-
-  static constexpr Duration kGiveUpAfter = seconds(10);
-  witness::GivingUp giving_up_{kGiveUpAfter};
-  std::function<std::uint64_t(NodeId)> state_bytes_;
-  std::uint64_t room_ = 0;  // Stuck::room, by the last measurement
-  Instant measure_room_at_;
-  std::uint32_t measured_for_ = 0;  // Stuck::number
-  Instant hand_over_at_;
 };
 
 }  // namespace plumbline::replica

@@ -10,6 +10,7 @@
 #include "nodes/log/spare.h"
 #include "nodes/replica/alone.h"
 #include "nodes/replica/attendance.h"
+#include "nodes/replica/backlog.h"
 #include "nodes/replica/member_file.h"
 #include "nodes/replica/origin_file.h"
 #include "nodes/replica/replica.h"
@@ -35,7 +36,8 @@ bool is_of_replica(const std::string& name, const ReplicaOptions& options) {
   const std::vector<std::string>& folders = options.state_folders;
   if (folders.empty()) {
     return name != kMemberFile && name != kOriginFile && name != kAsideDirectory &&
-           name != "lost+found" && !name.starts_with("IDENTITY");
+           name != HeldSpace::kDirectory && name != Backlog::kDirectory && name != "lost+found" &&
+           !name.starts_with("IDENTITY");
   }
   return name == Replica::kLogDirectory || name.starts_with(Replica::kSnapshotDirectory) ||
          std::find(folders.begin(), folders.end(), name) != folders.end();
@@ -55,6 +57,7 @@ bool Attendance::halt(const std::string& reason) {
 bool Attendance::open(Yield& yield, Group& first) {
   group_ = &first;
   if (!is_active()) return true;
+  disk_.resume(yield);
   const auto stored = read_member_file(yield, world_.disk);
   if (!stored)
     return halt("cannot recover the log: the file `member`: " + stored.error().message());
@@ -91,14 +94,21 @@ Status Attendance::set_data_aside(Yield& yield) {
   if (done) done = log::remove_spare(yield, disk, Replica::kLogDirectory);
   for (const std::string& name : *names) {
     marks::may_stall(yield, "replica.setting_aside");
-    if (done) done = past_.gives_up ? remove_tree(yield, disk, name) : set_aside(yield, disk, name);
+    if (done && !past_.gives_up) done = set_aside(yield, disk, name);
   }
-  // The empty folder shows that the node is not whole yet.
-  if (done && past_.gives_up) done = remove_set_aside(yield, disk);
-  if (done && past_.gives_up) done = disk.make_directory(yield, kAsideDirectory);
+  if (done && past_.gives_up) done = hold_space_of(yield, *names);
   if (!done) return done;
   past_ = {.replica = past_.replica, .stage = Stage::kReturning};
   return write_member_file(yield, world_.disk, past_);
+}
+
+Status Attendance::hold_space_of(Yield& yield, std::vector<std::string> names) {
+  const auto aside = disk_.list(yield, kAsideDirectory);
+  if (aside && !aside->empty()) names.emplace_back(kAsideDirectory);
+  Status done = disk_.take(yield, names, std::to_string(past_.replica.value) + "-");
+  // The empty folder shows that the node is not whole yet.
+  if (done && !(aside && aside->empty())) done = disk_.make_directory(yield, kAsideDirectory);
+  return done;
 }
 
 void Attendance::give_up_log(Yield& yield, const Error& why) {

@@ -104,7 +104,9 @@ std::optional<SnapshotVerdict> verdict_from_wire(wire::SnapshotAck::Verdict verd
 std::optional<PeerMessage> raft_from_wire(wire::RaftMessage& in) {
   raft::Message message;
   if (!message_from_wire(in, message)) return std::nullopt;
-  return PeerMessage{GroupId(in.group()), std::move(message)};
+  return PeerMessage{.group = GroupId(in.group()),
+                     .message = std::move(message),
+                     .applied = LogIndex(in.applied())};
 }
 
 std::optional<PeerMessage> chunk_from_wire(wire::SnapshotChunk& in) {
@@ -153,6 +155,8 @@ std::optional<PeerMessage> kind_from_wire(wire::PeerMessage& in) {
     case wire::PeerMessage::kChunk: return chunk_from_wire(*in.mutable_chunk());
     case wire::PeerMessage::kAck: return ack_from_wire(in.ack());
     case wire::PeerMessage::kHeartbeat:
+    case wire::PeerMessage::kCopyQuestion:
+    case wire::PeerMessage::kCopyAnswer:
     case wire::PeerMessage::KIND_NOT_SET: break;
   }
   return std::nullopt;
@@ -161,11 +165,12 @@ std::optional<PeerMessage> kind_from_wire(wire::PeerMessage& in) {
 }  // namespace
 
 Bytes encode(GroupId group, const raft::Message& message, raft::GroupIdentity identity,
-             std::uint64_t life) {
+             std::uint64_t life, LogIndex applied) {
   wire::PeerMessage out;
   out.set_group_identity(identity.value);
   if (message.sleep) out.set_life(life);
   to_wire(group, message, *out.mutable_raft());
+  out.mutable_raft()->set_applied(applied.value);
   return out.SerializeAsString();
 }
 

@@ -32,11 +32,12 @@ struct PeerMessage {
   // With an offer to sleep: the start of the node that has made it (neighbours.h).
   std::uint64_t life = 0;
   bool disk_full = false;  // with a Raft message: that of the sender
+  LogIndex applied = {};   // the same
 };
 
 // `identity`: of the group; zero while it is not known.
 Bytes encode(GroupId group, const raft::Message& message, raft::GroupIdentity identity = {},
-             std::uint64_t life = 0);
+             std::uint64_t life = 0, LogIndex applied = {});
 Bytes encode(GroupId group, const SnapshotChunk& chunk, raft::GroupIdentity identity = {});
 Bytes encode(GroupId group, const SnapshotAck& ack, raft::GroupIdentity identity = {});
 // Sets wire::PeerMessage::disk_full in an encoded message.

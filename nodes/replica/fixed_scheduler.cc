@@ -64,8 +64,7 @@ bool FixedScheduler::continue_from_snapshot(Yield& yield) {
 
 void FixedScheduler::send_message(const raft::Message& message) {
   // The state that it stands for goes with it, and takes its time.
-  if (message.kind == raft::MessageKind::kSnapshot)
-    return group_.snapshots().outbox()->start(message);
+  if (message.kind == raft::MessageKind::kSnapshot) return group_.snapshots().send(message);
   group_.transmit(message);
 }
 

@@ -46,6 +46,22 @@ void Group::propose(Blob command, Done done) {
   propose(std::move(one));
 }
 
+void Group::propose(std::vector<Proposal> commands) {
+  if (!repairs_.is_running()) return requests_.propose(std::move(commands));
+  std::vector<Proposal> admitted;
+  for (Proposal& proposal : commands) {
+    const BytesView command = proposal.command.view();
+    const bool adds_data =
+        !(options_.frees_space ? options_.frees_space(command) : map_command_frees_space(command));
+    if (adds_data && !lacks_space() && !repairs_.admit(command.size())) {
+      proposal.done({.how = Ended::kOverloaded});
+    } else {
+      admitted.push_back(std::move(proposal));
+    }
+  }
+  requests_.propose(std::move(admitted));
+}
+
 std::uint64_t Group::reserve_bytes() const {
   const std::uint64_t needed = std::max(snapshot_bytes(), machine_->compaction_bytes());
   if (options_.rewritten_bytes_max == 0) return needed;
@@ -79,7 +95,9 @@ void Group::halt_contradicted() {
 raft::Update Group::step(const raft::Event& event) {
   if (stopped_) return {.refusal = raft::Refusal::kNotLeader};
   ++steps_;
-  return core_->step(world_.clock.now(), event, world_.trace);
+  const auto run = [&] { return core_->step(world_.clock.now(), event, world_.trace); };
+  const bool may_cut = repairs_.is_running() && std::holds_alternative<raft::SnapshotTaken>(event);
+  return may_cut ? repairs_.step_and_keep(run) : run();
 }
 
 void Group::drive(const raft::Event& event) {
@@ -103,6 +121,7 @@ bool Group::receive(NodeId from, PeerMessage&& got) {
   if (got.identity && !*got.identity) identity_.unaware[sender] = leading_;
   if (auto* const message = std::get_if<raft::Message>(&got.message)) {
     log_.note_peer(from, got.disk_full);
+    watch_lag(got.applied);
     if ((log_.is_full() || backlog_exceeds_space()) && !message->entries.empty()) {
       // A machine in memory applies entries that are not durable here, so reads gain from more.
       const std::uint64_t segment = options_.log.segment_bytes;
@@ -111,7 +130,7 @@ bool Group::receive(NodeId from, PeerMessage&& got) {
       if (message->entries.empty()) return true;
     }
     // A snapshot's message comes with its state, and not by itself.
-    if (message->kind != raft::MessageKind::kSnapshot) drive(raft::Receive{std::move(*message)});
+    if (message->kind != raft::MessageKind::kSnapshot) receive(std::move(*message), got.applied);
   } else if (auto* const chunk = std::get_if<SnapshotChunk>(&got.message)) {
     if (snapshots_.inbox() && chunk->to == options_.self) {
       snapshots_.inbox()->arrived(std::move(*chunk));
@@ -120,6 +139,13 @@ bool Group::receive(NodeId from, PeerMessage&& got) {
     if (snapshots_.outbox() && ack->to == options_.self) snapshots_.outbox()->acknowledged(*ack);
   }
   return true;
+}
+
+void Group::receive(raft::Message message, LogIndex applied) {
+  if (message.kind != raft::MessageKind::kAppendReply || !repairs_.is_running())
+    return drive(raft::Receive{std::move(message)});
+  drive(raft::Receive{message});
+  repairs_.note_reply(message, applied);
 }
 
 // A member sends from the node that the configuration lists. A replica that it does not list may
@@ -226,7 +252,9 @@ void Group::append(const log::Record& record) {
 }
 
 void Group::send(const raft::Message& message) {
-  if (!stopped_) scheduler_.send_message(message);
+  if (stopped_ || (message.kind == raft::MessageKind::kSnapshot && repairs_.take_over(message)))
+    return;
+  scheduler_.send_message(message);
 }
 
 void Group::transmit(const raft::Message& message, std::uint64_t life) {
@@ -234,7 +262,7 @@ void Group::transmit(const raft::Message& message, std::uint64_t life) {
   if (!to) return;
   world_.transport.send(
       *to, {name_of(message.kind), message.term.value, message.index.value},
-      with_disk_full(encode(options_.group, message, identity_.origin.identity, life),
+      with_disk_full(encode(options_.group, message, identity_.origin.identity, life, applied_),
                      log_.is_full()));
 }
 

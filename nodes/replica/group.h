@@ -16,9 +16,11 @@
 #include "nodes/replica/deadlines.h"
 #include "nodes/replica/held_messages.h"
 #include "nodes/replica/kinship.h"
+#include "nodes/replica/lag.h"
 #include "nodes/replica/node_log.h"
 #include "nodes/replica/options.h"
 #include "nodes/replica/recovery.h"
+#include "nodes/replica/repairs.h"
 #include "nodes/replica/replay.h"
 #include "nodes/replica/requests.h"
 #include "nodes/replica/scheduler.h"
@@ -37,7 +39,8 @@ class FixedScheduler;
 // step's Update says in the one order that is safe: a message that promises something waits for the
 // ticket of what it promises (docs/internals/ARCHITECTURE.md).
 //
-// Requests, Snapshots and Replay keep their own state. A Scheduler decides when the group works.
+// Requests, Snapshots, Repairs and Replay keep their own state. A Scheduler decides when the group
+// works.
 class Group {
  public:
   // Without a scheduler, it has a FixedScheduler.
@@ -55,7 +58,7 @@ class Group {
   void propose(Blob command, Done done);
   // The same for several commands at once. They share a write to the log, and a message to each
   // follower.
-  void propose(std::vector<Proposal> commands) { requests_.propose(std::move(commands)); }
+  void propose(std::vector<Proposal> commands);
   // Lets a follower know now up to where the log is committed, not with the next command or
   // heartbeat. Does nothing if this replica does not lead.
   void send_commit_index(ReplicaId follower) { drive(raft::SendHeartbeat{follower}); }
@@ -117,6 +120,12 @@ class Group {
   // state() is at least as new as at any time before this start. Until then, it must not be shown
   // to a client, nor decide on rights.
   bool has_replayed() const { return replay_.until() && applied_ >= replay_.until(); }
+  // It has a leader, but has not been able to follow the log for some seconds (lag.h). Its clients
+  // are better off at another member.
+  bool is_behind() const;
+  // What such a member answers. None: it is not behind.
+  std::optional<std::string> why_behind() const;
+  const Lag& lag() const { return lag_; }
   // The last entry that the files of the machine hold durably. None: the state is in memory.
   std::optional<LogIndex> saved() const { return scheduler_.last_saved(); }
   // Zero: not known. REQUIRES: core() is not null.
@@ -189,6 +198,10 @@ class Group {
   Requests& requests() { return requests_; }
   Snapshots& snapshots() { return snapshots_; }
   Replay& replay() { return replay_; }
+  Repairs& repairs() { return repairs_; }
+  void note_snapshot_begins();
+  std::optional<NodeId> node_of(ReplicaId replica) const;
+  bool has_stopped() const { return stopped_; }
   // Shared with those who read a capture of it, because it may be replaced meanwhile.
   const std::shared_ptr<machine::Machine>& machine() { return machine_; }
   // Held while commands are applied, and while a capture begins.
@@ -230,11 +243,9 @@ class Group {
 
   // replace_machine(), for a state that takes effect at the end of a batch.
   Status replace_state_in_engine(Yield& yield);
-  std::optional<NodeId> node_of(ReplicaId replica) const;
   std::uint64_t steps() const { return steps_; }
   // From now on it neither writes nor sends.
   void stop_core() { stopped_ = true; }
-  bool has_stopped() const { return stopped_; }
   // A read or an arriving snapshot refers to it.
   bool is_in_use() const {
     return requests_.has_reads_in_machine() ||
@@ -274,6 +285,8 @@ class Group {
 
   // group.cc
   bool is_from(NodeId from, ReplicaId replica);
+  void receive(raft::Message message, LogIndex applied);
+  void watch_lag(LogIndex applied_elsewhere);
   void tell_repair();
   void write_down(const raft::Persist& persist);
   void append(const log::Record& record);
@@ -327,9 +340,13 @@ class Group {
   bool is_returning_ = false;
   Identity identity_;
   Contacts contacts_;
+  Lag lag_;
+  bool told_behind_ = false;
+  Instant hand_over_at_;  // A leader that is behind tries it again then.
   Requests requests_{*this, world_, log_};
   Replay replay_{*this, world_, log_};
   Snapshots snapshots_{*this, world_, log_};
+  Repairs repairs_{*this, world_, log_};
 };
 
 }  // namespace plumbline::replica

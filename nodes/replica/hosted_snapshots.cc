@@ -70,7 +70,7 @@ void HostedGroup::send_snapshot(const raft::Message& message) {
     snapshots().open_outbox(std::move(ports));
   }
   node_.sending.insert(options().group);
-  snapshots().outbox()->start(message);
+  snapshots().send(message);
 }
 
 // The core has asked for the state at the base of the log, and accepts a later one.
@@ -83,6 +83,7 @@ Result<SnapshotSource> HostedGroup::capture(Yield& yield, raft::Message& message
   // A new member applies no entry from before it was added: such an entry may need other groups
   // that only the nodes of the earlier members have.
   if (!raft::is_member(meta.configuration, message.to)) return Errc::kNotFound;
+  repairs().note_state(message.to, meta.index);
   message.index = meta.index;
   message.log_term = meta.term;
   message.commit = core()->commit();

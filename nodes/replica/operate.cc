@@ -84,6 +84,8 @@ void Group::describe(wire::Status& status) const {
   status.set_damage(damage_);
   status.set_disk_full(log_.is_full());
   status.set_space_wanted(log_.space().wanted_bytes(world_.clock.now()));
+  status.set_snapshots_begun(lag_.snapshots());
+  status.set_is_behind(is_behind());
   status.set_log_bytes(log_.bytes());
   status.set_group_identity(identity_.origin.identity.value);
   status.set_store(options_.store);

@@ -6,9 +6,11 @@
 #include "nodes/base/marks.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/attendance.h"
+#include "nodes/replica/backlog.h"
 #include "nodes/replica/codec.h"
 #include "nodes/replica/hosted_groups.h"
 #include "nodes/replica/lost_files.h"
+#include "nodes/replica/own_copy.h"
 #include "nodes/replica/port_observer.h"
 #include "nodes/world/aside.h"
 #include "nodes/world/exists.h"
@@ -70,16 +72,26 @@ bool has_caught_up(const Group& group) {
          group.applied() >= std::max(core.configuration_index(), core.base().index);
 }
 
+bool has_entries(const PeerMessage& got) {
+  const auto* const message = std::get_if<raft::Message>(&got.message);
+  return message != nullptr && !message->entries.empty();
+}
+
 }  // namespace
 
 Replica::Replica(World& world, ReplicaOptions options) : Replica(world, only(std::move(options))) {}
 
 Replica::Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* host)
-    : world_(world),
-      log_(world, with_format(groups.at(0).log, host), groups.at(0).notice, log_ports()),
-      attendance_(std::make_unique<Attendance>(world, log_)),
+    : Replica(std::make_unique<HeldSpace>(world), std::move(groups), host) {}
+
+Replica::Replica(std::unique_ptr<HeldSpace> disk, std::vector<ReplicaOptions> groups,
+                 GroupHost* host)
+    : disk_(std::move(disk)),
+      world_(disk_->world()),
+      log_(world_, with_format(groups.at(0).log, host), groups.at(0).notice, log_ports()),
+      attendance_(std::make_unique<Attendance>(*disk_, log_)),
       group_host_(host),
-      deadlines_(world, [this](GroupId group) { deadline_reached(group); }) {
+      deadlines_(world_, [this](GroupId group) { deadline_reached(group); }) {
   log_.set_bytes_max(groups.front().log_bytes_max);
   if (host != nullptr) {
     ReplicaOptions& node = groups.front();
@@ -98,9 +110,14 @@ Replica::Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* ho
     groups_[id] = std::make_unique<Group>(attendance_->world(), log_, deadlines_, std::move(own));
   }
   first_ = groups_.at(first.group).get();
-  attendance_->set_state_bytes([this](NodeId node) {
+  const auto state_bytes = [this](NodeId node) {
     return state().bytes() + (group_host_ == nullptr ? 0 : group_host_->bytes_on(node));
-  });
+  };
+  own_copy_ =
+      std::make_unique<OwnCopy>(*attendance_, log_,
+                                OwnCopy::Ports{.groups = [this] { return all_groups(); },
+                                               .find = [this](GroupId id) { return group(id); },
+                                               .state_bytes = state_bytes});
   clients_ = std::make_unique<ClientPort>(world_, first_->options(), groups_);
   clients_->add_to_status([this](wire::Status& status) { describe_node(status); });
   world_.tasks.spawn("recover", [this](Yield& yield) { recover(yield); });
@@ -139,7 +156,7 @@ NodeLog::Ports Replica::log_ports() {
   ports.stays_full = [this] {
     for (const auto& [id, group] : groups_) group->disk_stays_full();
     if (hosted_) hosted_->disk_stays_full();
-    attendance_->disk_stays_full();
+    own_copy_->disk_stays_full();
   };
   return ports;
 }
@@ -156,6 +173,17 @@ const Group* Replica::group(GroupId id) const {
   return hosted_ ? hosted_->group(id) : nullptr;
 }
 
+// With the first one at the front.
+std::vector<Group*> Replica::all_groups() const {
+  std::vector<Group*> all{first_};
+  for (const auto& [id, group] : groups_) {
+    if (group.get() != first_) all.push_back(group.get());
+  }
+  for (const GroupId id : hosted_ ? hosted_->running() : std::vector<GroupId>())
+    all.push_back(hosted_->group(id));
+  return all;
+}
+
 std::string Replica::describe() const {
   if (groups_.size() == 1 && !hosted_) return first_->describe();
   std::string text;
@@ -167,6 +195,8 @@ std::string Replica::describe() const {
 }
 
 void Replica::recover(Yield& yield) {
+  // What is left costs only space.
+  if (log_.is_on_disk()) static_cast<void>(Backlog::remove_all(yield, world_.disk));
   if (!attendance_->open(yield, *first_) || !recover_groups(yield)) return;
   if (!attendance_->record_start(yield)) return;
   for (const auto& [id, group] : groups_) {
@@ -184,6 +214,8 @@ void Replica::describe_node(wire::Status& status) const {
   if (options().describe) options().describe(status);
   status.set_has_data_aside(attendance_->has_data_aside());
   status.set_waits_to_found(attendance_->waits_to_found());
+  for (const Group* const group : all_groups())
+    status.set_snapshots_begun(std::max(status.snapshots_begun(), group->lag().snapshots()));
   for (const auto& [node, entries] : hosted_lags()) {
     wire::Status::Lag& lag = *status.add_hosted_lags();
     lag.set_node(node.value);
@@ -305,10 +337,7 @@ void Replica::deadline_reached(GroupId group) {
 }
 
 bool Replica::is_whole() const {
-  std::vector<GroupId> all = hosted_ ? hosted_->running() : std::vector<GroupId>();
-  for (const auto& [id, group] : groups_) all.push_back(id);
-  return std::all_of(all.begin(), all.end(),
-                     [&](GroupId id) { return has_caught_up(*group(id)); }) &&
+  return std::ranges::all_of(all_groups(), [](const Group* one) { return has_caught_up(*one); }) &&
          (group_host_ == nullptr || group_host_->is_whole());
 }
 
@@ -320,7 +349,7 @@ void Replica::clear_aside(Yield& yield) {
   if (core()->configuration().seats.size() == 1) return;
   do {
     world_.tasks.sleep_until(yield, world_.clock.now() + kClearAsideEvery);
-  } while (!is_whole() || !remove_set_aside(yield, world_.disk));
+  } while (!is_whole() || !disk_->release_all(yield) || !remove_set_aside(yield, world_.disk));
   if (options().notice) {
     options().notice(
         {Notice::Level::kInfo, "is whole again, and has removed what it had set aside"});
@@ -329,6 +358,7 @@ void Replica::clear_aside(Yield& yield) {
 
 void Replica::receive(NodeId from, BytesView payload) {
   std::optional<PeerMessage> got = decode_peer(payload);
+  if (got ? own_copy_->is_frozen() && has_entries(*got) : own_copy_->receive(from, payload)) return;
   if (hosted_ && !(got && groups_.contains(got->group))) {
     const bool taken =
         got ? hosted_->receive(from, std::move(*got)) : hosted_->receive(from, payload);

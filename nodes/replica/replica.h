@@ -10,6 +10,7 @@
 #include "nodes/replica/client_port.h"
 #include "nodes/replica/deadlines.h"
 #include "nodes/replica/group.h"
+#include "nodes/replica/held_space.h"
 #include "nodes/replica/map_machine.h"
 #include "nodes/replica/node_log.h"
 #include "nodes/replica/options.h"
@@ -20,6 +21,7 @@ namespace plumbline::replica {
 class Attendance;
 class GroupHost;
 class HostedGroups;
+class OwnCopy;
 class Store;
 
 // A node of a replicated store: a member of one Raft group, or of several. The groups share its
@@ -35,8 +37,6 @@ class Replica : public Node {
   // These groups are fixed. With a host, further ones can begin and end (hosted_groups.h); the
   // constructor and the destructor do not call the host.
   Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* host = nullptr);
-  // The first group replicates `store` (store.h), which takes the place of its callbacks.
-  Replica(World& world, Store& store, std::vector<ReplicaOptions> groups);
   ~Replica() override;
 
   // Nothing when the node has no such group. A hosted group may be gone after each suspension.
@@ -80,8 +80,16 @@ class Replica : public Node {
   // Of group 1. That of group G is snapshots-G.
   static constexpr const char* kSnapshotDirectory = "snapshots";
 
+ protected:
+  // The first group replicates `store` (store.h), which takes the place of its callbacks. The store
+  // uses the world of `disk`.
+  Replica(std::unique_ptr<HeldSpace> disk, Store& store, std::vector<ReplicaOptions> groups);
+
  private:
+  Replica(std::unique_ptr<HeldSpace> disk, std::vector<ReplicaOptions> groups, GroupHost* host);
+
   NodeLog::Ports log_ports();
+  std::vector<Group*> all_groups() const;
   void recover(Yield& yield);
   bool recover_groups(Yield& yield);
   Status rename_old_directory(Yield& yield);
@@ -93,9 +101,11 @@ class Replica : public Node {
   void free_oldest_segment();
   void describe_node(wire::Status& status) const;
 
+  const std::unique_ptr<HeldSpace> disk_;
   World& world_;
   NodeLog log_;
   std::unique_ptr<Attendance> attendance_;
+  std::unique_ptr<OwnCopy> own_copy_;
   GroupHost* group_host_;
   Deadlines deadlines_;
   std::map<GroupId, std::unique_ptr<Group>> groups_;

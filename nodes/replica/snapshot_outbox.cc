@@ -19,7 +19,6 @@ const trace::Probe kGaveUp{"replica.snapshot_transfer_given_up", trace::Probe::N
 const trace::Probe kResumed{"replica.snapshot_transfer_resumed", trace::Probe::Need::kOptional};
 // After a refusal for lack of space.
 constexpr Duration kOfferAgainAfter = milliseconds(500);
-constexpr Duration kCatchUpWithin = seconds(1);
 
 }  // namespace
 
@@ -59,15 +58,6 @@ SnapshotOutbox::State SnapshotOutbox::state_of(ReplicaId to) const {
   return {found->second->sender->acknowledged_bytes(), found->second->sender->total_bytes()};
 }
 
-bool SnapshotOutbox::is_delivering() const {
-  return world_.clock.now() < catches_up_until_ ||
-         std::ranges::any_of(transfers_, [](const auto& one) {
-           const SnapshotSender* const sender = one.second->sender.get();
-           return sender != nullptr && sender->state() == SnapshotSender::State::kSending &&
-                  sender->acknowledged_bytes() > 0;
-         });
-}
-
 bool SnapshotOutbox::goes_on(const Transfer& transfer) {
   const auto found = transfers_.find(transfer.message.to);
   const bool replaced = found == transfers_.end() || found->second.get() != &transfer;
@@ -77,12 +67,12 @@ bool SnapshotOutbox::goes_on(const Transfer& transfer) {
 
 void SnapshotOutbox::run(Yield& yield, const std::shared_ptr<Transfer>& transfer) {
   const ReplicaId to = transfer->message.to;
+  bool has_arrived = false;
   if (open(yield, *transfer)) {
     while (goes_on(*transfer)) pump(yield, *transfer);
     const SnapshotSender& sender = *transfer->sender;
     if (sender.state() == SnapshotSender::State::kGaveUp) world_.trace.reached(kGaveUp);
-    if (sender.state() == SnapshotSender::State::kDone)
-      catches_up_until_ = world_.clock.now() + kCatchUpWithin;
+    has_arrived = sender.state() == SnapshotSender::State::kDone;
     world_.trace.emit(kEnded, to.value, transfer->source.content.index.value,
                       sender.acknowledged_bytes(), static_cast<std::uint64_t>(sender.state()));
   }
@@ -94,7 +84,7 @@ void SnapshotOutbox::run(Yield& yield, const std::shared_ptr<Transfer>& transfer
   const auto found = transfers_.find(to);
   if (found == transfers_.end() || found->second != transfer) return;
   transfers_.erase(found);
-  if (ports_.leads(transfer->message.term)) ports_.ended(to);
+  if (ports_.leads(transfer->message.term)) ports_.ended(to, has_arrived);
 }
 
 bool SnapshotOutbox::open(Yield& yield, Transfer& transfer) {

@@ -30,7 +30,7 @@ class SnapshotOutbox {
     UniqueFunction<bool(Term)> leads;
     // The transfer is over, for whatever reason. A receiver that has it answers as a follower does,
     // but that answer may be lost: then this is what makes the leader ask again.
-    UniqueFunction<void(ReplicaId to)> ended;
+    UniqueFunction<void(ReplicaId to, bool has_arrived)> ended;
     // The state cannot be read: another snapshot is needed.
     UniqueFunction<void(const Error& why)> unreadable;
     // Optional: the last fiber ends.
@@ -50,8 +50,6 @@ class SnapshotOutbox {
   void acknowledged(const SnapshotAck& ack);
   // Of what is under way to a replica; zeros when nothing is.
   State state_of(ReplicaId to) const;
-  // A replica accepts a snapshot, or has just received one and now needs the entries after it.
-  bool is_delivering() const;
 
  private:
   struct Transfer {
@@ -78,7 +76,6 @@ class SnapshotOutbox {
   std::map<ReplicaId, std::shared_ptr<Transfer>> transfers_;
   std::uint64_t next_number_ = 1;
   std::uint32_t fibers_ = 0;
-  Instant catches_up_until_;
 };
 
 }  // namespace plumbline::replica

@@ -19,7 +19,8 @@ SnapshotSender::SnapshotSender(const SnapshotSendOptions& options, std::uint64_t
     : options_(options),
       transfer_(transfer),
       bytes_(bytes),
-      sent_at_(now),
+      retry_(options.retry),
+      quiet_since_(now),
       progress_at_(now),
       may_send_at_(now) {
   PLUMB_ASSERT(bytes > 0);
@@ -38,8 +39,9 @@ std::optional<SnapshotSender::Piece> SnapshotSender::next(Instant now) {
   const Piece piece{
       .offset = next_,
       .bytes = static_cast<std::uint32_t>(std::min<std::uint64_t>(rest, options_.chunk_bytes))};
+  if (!timed_ && next_ >= repeated_to_.value_or(0)) timed_.emplace(next_ + piece.bytes, now);
   next_ += piece.bytes;
-  sent_at_ = now;
+  quiet_since_ = now;
   if (options_.bytes_per_second > 0) {
     const std::uint64_t ns = piece.bytes * kNanosecondsPerSecond / options_.bytes_per_second;
     may_send_at_ = now + nanoseconds(static_cast<std::int64_t>(ns));
@@ -51,6 +53,11 @@ void SnapshotSender::acknowledged(const SnapshotAck& ack, Instant now) {
   if (ack.transfer != transfer_ || state_ != State::kSending || ack.received > bytes_) return;
   if (ack.verdict == SnapshotVerdict::kDone) state_ = State::kDone;
   if (ack.verdict == SnapshotVerdict::kRefused) state_ = State::kRefused;
+  quiet_since_ = now;
+  if (timed_ && ack.received >= timed_->first) {
+    retry_ = std::max(options_.retry, std::min((now - timed_->second) * 2, options_.give_up / 2));
+    timed_.reset();
+  }
   if (ack.received > acknowledged_) {
     acknowledged_ = ack.received;
     next_ = std::max(next_, acknowledged_);
@@ -71,6 +78,7 @@ void SnapshotSender::acknowledged(const SnapshotAck& ack, Instant now) {
 
 void SnapshotSender::go_back(std::uint64_t to) {
   repeated_to_ = next_;
+  timed_.reset();
   acknowledged_ = to;
   next_ = to;
   standing_still_ = 0;
@@ -82,8 +90,9 @@ void SnapshotSender::look_at_clock(Instant now) {
     state_ = State::kGaveUp;
     return;
   }
-  if (now < sent_at_ + options_.retry) return;
+  if (now < quiet_since_ + retry_) return;
   if (next_ > acknowledged_) {
+    retry_ = std::max(retry_, std::min(retry_ * 2, options_.give_up / 4));
     go_back(acknowledged_);
   } else if (acknowledged_ == bytes_) {
     // Asks again with the last piece, for the answer that it is done may be lost.
@@ -99,7 +108,7 @@ Instant SnapshotSender::next_deadline() const {
   if (state_ != State::kSending) return Instant::never();
   const Instant patience = progress_at_ + options_.give_up;
   if (!window_is_full()) return std::min(patience, may_send_at_);
-  return std::min(patience, sent_at_ + options_.retry);
+  return std::min(patience, quiet_since_ + retry_);
 }
 
 }  // namespace plumbline::replica

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "nodes/base/time.h"
 #include "nodes/replica/snapshot_message.h"
@@ -14,7 +15,8 @@ struct SnapshotSendOptions {
   std::uint32_t window_chunks = 4;
   // Zero: as fast as the window lets it.
   std::uint64_t bytes_per_second = 0;
-  // After so long without an answer, from the last one on.
+  // After so long without an answer, from the last one on. On a narrow or long link, the sender
+  // waits longer: by the measured round trip, as TCP does (RFC 6298).
   Duration retry = milliseconds(200);
   // Without progress for so long the transfer has failed.
   Duration give_up = seconds(5);
@@ -68,7 +70,10 @@ class SnapshotSender {
   // again, so a second time is for the clock: else each answer would bring forth several.
   bool went_back_ = false;
   std::optional<std::uint64_t> repeated_to_;  // how far it had sent when it last went back
-  Instant sent_at_;
+  Duration retry_;
+  // The end of a chunk that was sent only once, and when.
+  std::optional<std::pair<std::uint64_t, Instant>> timed_;
+  Instant quiet_since_;  // the last chunk or answer
   Instant progress_at_;
   Instant may_send_at_;  // the throttle
 };

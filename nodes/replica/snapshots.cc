@@ -329,7 +329,7 @@ void Snapshots::drop_checkpoint() {
 // Otherwise the follower would need a second snapshot, which may not fit beside the first. Only a
 // leader that cannot even take deletes puts its own space first.
 bool Snapshots::keeps_log_for_transfer() const {
-  return outbox_ != nullptr && outbox_->is_delivering() && log_.has_space_for_deletes();
+  return group_.repairs().is_moving() && log_.has_space_for_deletes();
 }
 
 // Everything in the log that a snapshot can stand for is to go.
@@ -393,6 +393,11 @@ void Snapshots::open_outbox(SnapshotOutbox::Ports ports) {
   outbox_ = std::make_unique<SnapshotOutbox>(world_, options_.snapshot_send, std::move(ports));
 }
 
+void Snapshots::send(const raft::Message& message) {
+  group_.repairs().begin(message.to, message.index);
+  outbox_->start(message);
+}
+
 void Snapshots::open_inbox(SnapshotInbox::Ports ports) {
   inbox_ = std::make_unique<SnapshotInbox>(world_, store_, options_.self, std::move(ports));
 }
@@ -411,7 +416,10 @@ SnapshotOutbox::Ports Snapshots::outbox_ports() {
   out.leads = [this](Term term) {
     return core().role() == raft::Role::kLeader && core().term() == term;
   };
-  out.ended = [this](ReplicaId to) { group_.drive(raft::SnapshotFailed{to}); };
+  out.ended = [this](ReplicaId to, bool has_arrived) {
+    group_.repairs().end_transfer(to, has_arrived);
+    group_.drive(raft::SnapshotFailed{to});
+  };
   out.unreadable = [this](const Error& why) {
     if (checkpoint_ && why.code == Errc::kCorrupt) {
       return group_.machine_failed("cannot send the state: ", why, core().configuration());
@@ -448,6 +456,7 @@ SnapshotInbox::Ports Snapshots::inbox_ports() {
   };
   in.admit = [this](Yield& yield, std::uint64_t bytes, std::uint64_t& room) {
     std::optional<log::SpaceClaim> claim = log_.admit(yield, bytes);
+    if (claim) group_.note_snapshot_begins();
     if (!claim) room = log_.space().room_for_snapshot(world_.disk.free_bytes(yield));
     return claim;
   };

@@ -66,6 +66,8 @@ class Snapshots {
   void open_outbox(SnapshotOutbox::Ports ports);
   void open_inbox(SnapshotInbox::Ports ports);
   void close_inbox();
+  // Begins the transfer that the core has asked for. REQUIRES: the outbox is open.
+  void send(const raft::Message& message);
   SnapshotOutbox* outbox() const { return outbox_.get(); }
   SnapshotInbox* inbox() const { return inbox_.get(); }
   // Keeps a loaded state until the group continues from it, with state_of().

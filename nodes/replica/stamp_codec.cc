@@ -60,9 +60,6 @@ Bytes put_stamp(const witness::Stamp& stamp, BytesView message) {
   out.set_heard_life(stamp.heard_life);
   out.set_seat(stamp.seat.value);
   out.set_contradicts(stamp.contradicts);
-  out.set_stuck(stamp.stuck.number);
-  out.set_room(stamp.stuck.room);
-  out.set_may_give_up(stamp.may_give_up);
   Bytes& marks = *out.mutable_marks();
   marks.reserve((1 + stamp.marks.size()) * kMarkBytes);
   append_mark(marks, stamp.own);
@@ -96,9 +93,7 @@ std::optional<witness::Stamp> take_stamp(BytesView& payload) {
       .lacks_starts = in.lacks_starts(),
       .heard_life = in.heard_life(),
       .seat = ReplicaId(in.seat()),
-      .contradicts = in.contradicts(),
-      .stuck = {in.stuck(), in.room()},
-      .may_give_up = in.may_give_up()};
+      .contradicts = in.contradicts()};
   for (std::size_t at = kMarkBytes; at < in.marks().size(); at += kMarkBytes) {
     stamp.marks.push_back(mark_at(in.marks(), at));
   }

@@ -1,6 +1,8 @@
 #include "nodes/replica/store.h"
 
 #include <functional>
+#include <memory>
+#include <utility>
 
 #include "nodes/replica/replica.h"
 
@@ -33,8 +35,8 @@ std::vector<ReplicaOptions> bind_first_group(std::vector<ReplicaOptions> groups,
 
 }  // namespace
 
-Replica::Replica(World& world, Store& store, std::vector<ReplicaOptions> groups)
-    : Replica(world, bind_first_group(std::move(groups), store), store.traits().host) {
+Replica::Replica(std::unique_ptr<HeldSpace> disk, Store& store, std::vector<ReplicaOptions> groups)
+    : Replica(std::move(disk), bind_first_group(std::move(groups), store), store.traits().host) {
   store.attach(*this);
 }
 

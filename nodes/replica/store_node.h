@@ -13,13 +13,30 @@ namespace plumbline::replica {
 template <class OwnStore>
 class StoreNode : public Replica {
  public:
-  StoreNode(World& world, std::unique_ptr<OwnStore> store, std::vector<ReplicaOptions> groups)
-      : Replica(world, *store, std::move(groups)), store_(std::move(store)) {}
+  // The store is made of the node's world and `arguments`.
+  template <class... Arguments>
+  StoreNode(World& world, std::vector<ReplicaOptions> groups, Arguments&&... arguments)
+      : StoreNode(make(world, std::forward<Arguments>(arguments)...), std::move(groups)) {}
 
  protected:
   OwnStore& own_store() const { return *store_; }
 
  private:
+  struct Made {
+    std::unique_ptr<HeldSpace> disk;
+    std::unique_ptr<OwnStore> store;
+  };
+
+  template <class... Arguments>
+  static Made make(World& world, Arguments&&... arguments) {
+    auto disk = std::make_unique<HeldSpace>(world);
+    auto store = std::make_unique<OwnStore>(disk->world(), std::forward<Arguments>(arguments)...);
+    return {std::move(disk), std::move(store)};
+  }
+  StoreNode(Made made, std::vector<ReplicaOptions> groups)
+      : Replica(std::move(made.disk), *made.store, std::move(groups)),
+        store_(std::move(made.store)) {}
+
   std::unique_ptr<OwnStore> store_;  // destroyed first, because its services refer to the groups
 };
 

@@ -72,6 +72,8 @@ class Disk {
   // By how much files can still grow; the greatest number if that is not known. A smaller write may
   // fail nevertheless, because of a quota or another writer.
   virtual std::uint64_t free_bytes(Yield& /*yield*/) { return UINT64_MAX; }
+  // What the files of all programs take on the volume; the greatest number if that is not known.
+  virtual std::uint64_t used_bytes(Yield& /*yield*/) { return UINT64_MAX; }
 };
 
 }  // namespace plumbline

@@ -244,6 +244,12 @@ std::uint64_t AsioDisk::free_bytes(Yield& yield) {
   return bytes ? *bytes : UINT64_MAX;
 }
 
+std::uint64_t AsioDisk::used_bytes(Yield& yield) {
+  const auto bytes =
+      calls_->run(yield, [&]() -> Result<std::uint64_t> { return used_bytes_beside(*root_); });
+  return bytes ? *bytes : UINT64_MAX;
+}
+
 Status AsioDisk::remove(Yield& yield, std::string_view path) {
   return calls_->run(yield, [&]() -> Status {
     const auto name = confined(path);

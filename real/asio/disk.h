@@ -83,6 +83,7 @@ class AsioDisk : public Disk {
   Status sync_directory(Yield& yield, std::string_view path) override;
   Result<std::vector<std::string>> list(Yield& yield, std::string_view path) override;
   std::uint64_t free_bytes(Yield& yield) override;
+  std::uint64_t used_bytes(Yield& yield) override;
 
   // Whether the path of the root now leads to another directory, or to none. A device that fails
   // to answer does not count.

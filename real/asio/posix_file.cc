@@ -110,6 +110,12 @@ std::uint64_t free_bytes_beside(const Descriptor& file) {
   return std::uint64_t{volume.f_bavail} * volume.f_frsize;
 }
 
+std::uint64_t used_bytes_beside(const Descriptor& file) {
+  struct statvfs volume = {};
+  if (::fstatvfs(file.number(), &volume) != 0 || volume.f_blocks == 0) return UINT64_MAX;
+  return std::uint64_t{volume.f_blocks - volume.f_bfree} * volume.f_frsize;
+}
+
 static bool cannot_fit(const Descriptor& file, std::uint64_t size) {
   const auto has = size_of(file);
   return has && size > *has && size - *has > free_bytes_beside(file);

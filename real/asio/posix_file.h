@@ -48,6 +48,7 @@ Status set_size(const Descriptor& file, std::uint64_t size);
 Result<std::uint64_t> size_of(const Descriptor& file);
 // On the file's volume, as `df` shows them. The greatest number if that is not known.
 std::uint64_t free_bytes_beside(const Descriptor& file);
+std::uint64_t used_bytes_beside(const Descriptor& file);
 
 // Makes the names in a directory durable. The directory may be reached by a link.
 Status sync_path(const std::string& directory);

@@ -54,6 +54,8 @@ Json status_json(const Member& member, const Cluster& cluster) {
   if (status.applied() != 0) object["revision"] = status.revision();
   object["disk"] = disk_of(status);
   if (status.space_wanted() != 0) object["space_wanted"] = status.space_wanted();
+  if (status.snapshots_begun() > 1) object["repair_attempts"] = status.snapshots_begun();
+  if (status.is_behind()) object["behind"] = true;
   object["log_bytes"] = status.log_bytes();
   if (status.group_identity() != 0) object["store"] = hex16(status.group_identity());
   if (!status.damage().empty()) object["damage"] = status.damage();
@@ -131,6 +133,12 @@ std::string remarks(const Cluster& cluster) {
                ? " has a full disk; delete keys, or give it a larger one\n"
                : " has a full disk and lags; give it more space before you stop another node\n");
     }
+    if (const std::uint32_t begun = member.status->snapshots_begun(); begun > 1) {
+      text += node + " has not caught up, and its repair has begun again with snapshot " +
+              std::to_string(begun) + "; check its link and its disk, and the leader's log\n";
+    }
+    if (member.status->is_behind())
+      text += node + " cannot follow the log, and sends its clients to other members\n";
     if (!member.status->waits_for().empty()) {
       text += node + " waits " + member.status->waits_for() + "\n";
     }

@@ -98,6 +98,7 @@ class Meters : private Disk, private Transport {
     return disk_.list(yield, path);
   }
   std::uint64_t free_bytes(Yield& yield) override { return disk_.free_bytes(yield); }
+  std::uint64_t used_bytes(Yield& yield) override { return disk_.used_bytes(yield); }
 
   void send(NodeId to, MessageLabel label, Bytes payload) override;
   void set_receiver(Receiver receiver) override;

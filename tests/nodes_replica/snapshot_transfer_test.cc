@@ -143,6 +143,26 @@ TEST(SnapshotSender, OneLateAnswerCostsOneWindow) {
   EXPECT_EQ(link.size(), 103U);
 }
 
+// A piece takes longer on the link than the sender waits at first.
+TEST(SnapshotSender, ANarrowLinkCarriesFewPiecesTwice) {
+  constexpr Duration kPerPiece = milliseconds(500);
+  SnapshotSender sender(kOptions, 1, 1000, kStart);
+  Offsets link;
+  std::uint64_t received = 0;
+  std::size_t arrived = 0;
+  Instant arrives_at = kStart + kPerPiece;
+  for (Instant now = kStart; received < 1000; now = now + milliseconds(10)) {
+    sender.look_at_clock(now);
+    ASSERT_EQ(sender.state(), State::kSending);
+    for (const std::uint64_t offset : offsets_sent(sender, now)) link.push_back(offset);
+    if (now < arrives_at) continue;
+    arrives_at = now + kPerPiece;
+    if (link.at(arrived++) == received) received += 10;
+    sender.acknowledged(ack(received), now);
+  }
+  EXPECT_LE(link.size(), 115U);
+}
+
 TEST(SnapshotSender, GivesUpWithoutProgress) {
   SnapshotSender sender(kOptions, 1, 100, kStart);
   offsets_sent(sender, kStart);

@@ -6,6 +6,7 @@
 
 #include "nodes/base/hex.h"
 #include "nodes/etcd/dkv/dkv.h"
+#include "nodes/etcd/leader_check.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/service/raft_front/readiness.h"
 
@@ -36,7 +37,8 @@ std::shared_ptr<service::RaftFront> make_front(World& world, replica::Group& gro
   const service::FrontOptions front{.http = http_limits_for(options.requests),
                                     .grpc = {.limits = options.connections},
                                     .health = service::ServerHealth::kAlwaysServing,
-                                    .checks = state_checks(group)};
+                                    .checks = state_checks(group),
+                                    .word_lag = word_lag};
   return std::make_shared<service::RaftFront>(world, group, front, kErrorPrefix);
 }
 

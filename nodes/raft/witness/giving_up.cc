@@ -1,74 +1,58 @@
 #include "nodes/raft/witness/giving_up.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "nodes/base/assert.h"
 #include "nodes/raft/membership.h"
 #include "nodes/raft/quorum.h"
 
 namespace plumbline::witness {
+namespace {
 
-void GivingUp::receive(NodeId from, const Stuck& stuck, const raft::Raft& core, Instant now) {
-  if (stuck.number == 0 || core.leading() == nullptr) {
-    if (requests_.erase(from) != 0 && raft::node_of(core.configuration(), permitted_) == from)
-      permitted_ = {};
-    return;
-  }
-  Request& request = requests_[from];
-  if (request.stuck.number != stuck.number || request.term != core.term())
-    request = {.term = core.term(), .began = now, .last = core.last_index()};
-  request.stuck = stuck;
-  request.heard = now;
+// A program that takes all space may leave less than it asks for at a time.
+constexpr std::uint64_t kSegmentsLeftOver = 8;
+
+}  // namespace
+
+bool Volume::is_taken_by_others() const {
+  const std::uint64_t others = used - std::min(used, own);
+  return free < std::min(reserve / 4, kSegmentsLeftOver * segment) && others >= reserve / 2;
 }
 
-std::uint32_t GivingUp::permit(NodeId node, const Local& local) {
-  const auto found = requests_.find(node);
-  if (found == requests_.end() || !local.core.may_change_members()) return 0;
-  // A group with the first protocol gives a node no new replica.
-  if (local.core.configuration().protocol == raft::kFirstProtocol) return 0;
-  const Request& request = found->second;
-  if (request.term != local.core.term() || request.heard - request.began < patience_ ||
-      request.stuck.room == 0 || request.stuck.room < local.state_bytes ||
-      !are_others_healthy(node, request, local) || is_other_node_rebuilt(node, local)) {
-    return 0;
-  }
-  ReplicaId latest;
-  for (const raft::Seat& seat : local.core.configuration().seats) {
-    if (seat.node == node) latest = seat.id;
-  }
-  if (!latest) return 0;
-  permitted_ = latest;
-  return request.stuck.number;
+bool has_stored(const raft::Raft& core, const Holding& holding) {
+  const LogIndex stored = std::min(core.commit(), core.durable_index());
+  if (core.in_doubt() || stored < std::max(holding.committed, core.base().index)) return false;
+  // After a committed entry of a later term, no other entry of the holding can be committed.
+  if (holding.last <= stored || core.term_at(stored) > holding.term) return true;
+  return holding.last <= core.durable_index() && core.term_at(holding.last) == holding.term;
 }
 
-bool GivingUp::are_others_healthy(NodeId node, const Request& request, const Local& local) const {
-  const raft::Raft& core = local.core;
-  const raft::Configuration& members = core.configuration();
-  LogIndex needed = request.last;
-  for (const raft::Progress& peer : core.leading()->peers) {
-    if (raft::node_of(members, peer.id) == node) needed = std::max(needed, peer.match);
-  }
-  raft::Voters healthy;
-  if (core.durable_index() >= needed) healthy.push_back(core.self());
-  for (const raft::Progress& peer : core.leading()->peers) {
-    const NodeId other = raft::node_of(members, peer.id);
-    if (!other || other == node) continue;
-    const bool has_data = !peer.silent && !peer.in_doubt && !local.returning.contains(other);
-    if (!has_data && local.needs_all_members) return false;
-    if (has_data && peer.match >= needed && !requests_.contains(other)) healthy.push_back(peer.id);
-  }
-  return raft::is_quorum(members, healthy);
+GivingUp::GivingUp(NodeId self, std::vector<Holding> holdings)
+    : self_(self), holdings_(std::move(holdings)) {
+  PLUMB_ASSERT(!holdings_.empty());
 }
 
-bool GivingUp::is_other_node_rebuilt(NodeId node, const Local& local) const {
-  const raft::Configuration& members = local.core.configuration();
-  const auto is_other = [&](ReplicaId replica) {
-    const NodeId there = raft::node_of(members, replica);
-    return there && there != node;
+void GivingUp::receive(NodeId from, const Answer& answer) {
+  if (from == self_) return;
+  if (answer.state_bytes) state_bytes_ = answer.state_bytes;
+  for (const Copy& copy : answer.copies) {
+    if (raft::node_of(copy.configuration, copy.replica) != from) continue;
+    Copies& known = copies_[copy.group];
+    if (!raft::contains(known.replicas, copy.replica)) known.replicas.push_back(copy.replica);
+    if (copy.configuration_index < known.configuration_index) continue;
+    known.configuration_index = copy.configuration_index;
+    known.configuration = copy.configuration;
+  }
+}
+
+bool GivingUp::permits(std::uint64_t room) const {
+  const auto has_quorum = [this](const Holding& holding) {
+    const auto found = copies_.find(holding.group);
+    return found != copies_.end() &&
+           raft::is_quorum(found->second.configuration, found->second.replicas);
   };
-  return is_other(permitted_) || local.returning.size() > local.returning.count(node) ||
-         std::ranges::any_of(members.learners, [&](const raft::Learner& learner) {
-           return learner.replaces && is_other(learner.id);
-         });
+  return state_bytes_ && *state_bytes_ <= room && std::ranges::all_of(holdings_, has_quorum);
 }
 
 }  // namespace plumbline::witness

@@ -2,68 +2,84 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
+#include <optional>
+#include <vector>
 
 #include "nodes/raft/raft.h"
 
+// Decides whether a node may delete its state, in order to receive a snapshot that does not fit
+// beside it. The node then returns as a new replica, like one with a lost disk.
 namespace plumbline::witness {
 
-// What a node reports while it cannot free space on its disk (nodes/log/space.h).
-struct Stuck {
-  // Zero: the node is not stuck. Otherwise it is the same until the node has made progress.
-  std::uint32_t number = 0;
-  // Without its files, the node would have space for a state of this size.
-  std::uint64_t room = 0;
+// What the node has measured of its volume.
+struct Volume {
+  std::uint64_t free = 0;
+  std::uint64_t used = 0;  // by all programs
+  std::uint64_t own = 0;   // by this node
+  std::uint64_t reserve = 0;
+  std::uint64_t segment = 0;
 
-  friend bool operator==(const Stuck&, const Stuck&) = default;
+  // A full node has released its reserve. If that space is gone, and other programs hold as much,
+  // they may have taken it. They would also keep a rebuilt node full, so the old copy is better.
+  bool is_taken_by_others() const;
 };
 
-// Decides whether a leader lets a stuck node give up its state. That node deletes its data, and
-// returns as a new replica, like one with a lost disk. So the leader allows it only if:
+// What the node has of one group.
+struct Holding {
+  GroupId group;
+  LogIndex last;  // Its log ends with this entry,
+  Term term;      // which has this term.
+  // It knows that this entry is committed. Its state, or data that it has set aside, may have
+  // entries that its log lacks.
+  LogIndex committed;
+
+  friend bool operator==(const Holding&, const Holding&) = default;
+};
+
+// Whether the disk of this replica has each entry of the holding that is or can be committed.
+bool has_stored(const raft::Raft& core, const Holding& holding);
+
+// One round in which the node asks the others about its holdings.
 //
-//  1. The node has been stuck on the same work for `patience`, so it cannot free space itself.
-//  2. The leader's state would fit there. Otherwise an old copy is better than none.
-//  3. The other voters have a quorum that is not stuck, and that has stored all entries of the
-//     node, and all from before the request. So no entry loses a copy that its commit has counted.
-//  4. No other node has given up its state, or lost it, and is not rebuilt yet.
-//
-// The permission names the number of the request, so it lapses when the node makes progress.
+// Invariant: permits() is true only if, for each holding, a quorum of that group's voters on other
+// nodes has answered that it has stored it. A node that needs space for a snapshot does not answer,
+// so two nodes never count on each other.
 class GivingUp {
  public:
-  // The caller passes the present state of the leader's node.
-  struct Local {
-    const raft::Raft& core;
-    Instant now;
-    std::uint64_t state_bytes = 0;
-    std::set<NodeId> returning = {};  // These nodes ask for a new replica.
-    // The nodes share further groups, whose majorities the leader does not know.
-    bool needs_all_members = false;
+  // A replica has stored a holding.
+  struct Copy {
+    GroupId group;
+    ReplicaId replica;
+    // Its latest configuration, which the node that asks may lack.
+    LogIndex configuration_index;
+    raft::Configuration configuration;
+  };
+  struct Answer {
+    std::vector<Copy> copies;
+    // Only from the leader of the first group, if it would give the node a new replica: about the
+    // size of the state that the node would receive.
+    std::optional<std::uint64_t> state_bytes;
   };
 
-  explicit GivingUp(Duration patience) : patience_(patience) {}
+  GivingUp(NodeId self, std::vector<Holding> holdings);
 
-  // For each stamp of a member that takes part.
-  void receive(NodeId from, const Stuck& stuck, const raft::Raft& core, Instant now);
-  bool has_request_of(NodeId node) const { return requests_.contains(node); }
-  // The number of the request that this node may carry out now, or zero.
-  std::uint32_t permit(NodeId node, const Local& local);
+  const std::vector<Holding>& holdings() const { return holdings_; }
+  std::uint64_t state_bytes() const { return state_bytes_.value_or(0); }
+  void receive(NodeId from, const Answer& answer);
+  // `room`: without its files, the node would have space for a state of this size.
+  bool permits(std::uint64_t room) const;
 
  private:
-  struct Request {
-    Stuck stuck;
-    Term term;  // This node has led this term since the request began.
-    Instant began;
-    Instant heard;
-    LogIndex last;  // The log ended here when it began.
+  struct Copies {
+    LogIndex configuration_index;
+    raft::Configuration configuration;
+    raft::Voters replicas;
   };
 
-  bool are_others_healthy(NodeId node, const Request& request, const Local& local) const;
-  bool is_other_node_rebuilt(NodeId node, const Local& local) const;
-
-  Duration patience_;
-  std::map<NodeId, Request> requests_;
-  // This replica has the permission. Until it is replaced, the configuration does not show that.
-  ReplicaId permitted_;
+  NodeId self_;
+  std::vector<Holding> holdings_;
+  std::map<GroupId, Copies> copies_;
+  std::optional<std::uint64_t> state_bytes_;
 };
 
 }  // namespace plumbline::witness

@@ -3,7 +3,6 @@
 #include <cstdint>
 
 #include "nodes/raft/witness/claim.h"
-#include "nodes/raft/witness/giving_up.h"
 #include "nodes/raft/witness/past.h"
 
 namespace plumbline::witness {
@@ -30,10 +29,6 @@ struct Stamp {
   ReplicaId seat;                // This is its latest replica in that configuration.
   InlineVector<Mark, 4> marks;   // The sender knows that its disk has reached these states.
   bool contradicts = false;      // The sender leads, and lacks what the receiver has committed.
-
-  // About space (giving_up.h).
-  Stuck stuck = {};               // The sender cannot follow its log.
-  std::uint32_t may_give_up = 0;  // The sender leads, and permits this request of the receiver.
 
   friend bool operator==(const Stamp&, const Stamp&) = default;
 };

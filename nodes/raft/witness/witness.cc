@@ -123,21 +123,10 @@ Verdict Witness::receive_unstamped(NodeId from) {
   return takes_part_ ? Verdict::kDeliver : Verdict::kDrop;
 }
 
-bool Witness::is_current(const Stamp& stamp, const Local& local) const {
-  return takes_part_ && !stamp.returns && local.identity && stamp.identity == local.identity &&
-         stamp.heard_life == options_.life;
-}
-
-// A leader of an earlier term does not know which members have the latest entries.
-bool Witness::give_up(const Stamp& stamp, const Local& local, const Stuck& stuck) {
-  if (stuck.number == 0 || stamp.may_give_up != stuck.number || !is_current(stamp, local) ||
-      !stamp.leads || stamp.claim.term != local.core.term()) {
-    return false;
-  }
+void Witness::give_up() {
   takes_part_ = false;
   past_.stage = Past::Stage::kForgetful;
   past_.gives_up = true;
-  return true;
 }
 
 bool Witness::has_forgotten(const Stamp& stamp, const Local& local) const {

@@ -79,11 +79,8 @@ class Witness {
   Verdict receive(NodeId from, const Stamp& stamp, const Local& local);
   // The message comes from a release that knows only the first protocol.
   Verdict receive_unstamped(NodeId from);
-  // The stamp comes from a member of this store, which has received one of this start.
-  bool is_current(const Stamp& stamp, const Local& local) const;
-  // True if the stamp permits the request `stuck` of this node (giving_up.h). The caller must then
-  // store past(), and restart the node.
-  bool give_up(const Stamp& stamp, const Local& local, const Stuck& stuck);
+  // The node gives up its state (giving_up.h). The caller must then store past(), and restart it.
+  void give_up();
   // What this node has to propose now, if it leads. A replica that `is_needed` is not replaced.
   std::optional<raft::ChangeMembers> next_change(
       const raft::Raft& core, const std::function<bool(ReplicaId)>& is_needed = {}) const;

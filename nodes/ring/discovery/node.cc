@@ -85,9 +85,8 @@ std::unique_ptr<replica::Replica> make_node(World& world, replica::ReplicaOption
 
 std::unique_ptr<replica::Replica> make_member(World& world, replica::ReplicaOptions replica,
                                               Options options) {
-  auto store = std::make_unique<NodeStore>(world, std::move(options));
-  return std::make_unique<replica::StoreNode<NodeStore>>(world, std::move(store),
-                                                         std::vector{std::move(replica)});
+  return std::make_unique<replica::StoreNode<NodeStore>>(world, std::vector{std::move(replica)},
+                                                         std::move(options));
 }
 
 }  // namespace plumbline::discovery

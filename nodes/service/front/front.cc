@@ -65,19 +65,29 @@ void Front::refuse_while(std::function<Problem()> refusal, std::vector<std::stri
 
 void Front::hold_while(std::function<Problem()> hold, std::vector<std::string> open) {
   PLUMB_ASSERT(refusal_ && !ports_.front().is_complete, "refuse_while() comes first");
-  hold_ = std::move(hold);
-  open_in_hold_ = std::move(open);
-  open_in_hold_.insert(open_in_hold_.end(), {"/grpc.", "/plumbctl/v1/nodes"});
+  hold_ = closed_while(std::move(hold), std::move(open));
   add_metrics([this](MetricsText& text) {
     text.gauge("plumbline_waits_for_members", "1 while the node waits for its cluster to form.")
-        .add(hold_().has_value());
+        .add(hold_.why().has_value());
   });
 }
 
-Problem Front::find_hold(std::string_view path) const {
-  const Problem why = hold_ ? hold_() : Problem();
+void Front::send_away_while(std::function<Problem()> lag, std::vector<std::string> open) {
+  PLUMB_ASSERT(!ports_.front().is_complete);
+  lag_ = closed_while(std::move(lag), std::move(open));
+  probes_.add(
+      {.name = "follows_log", .run = [this](Yield&) { return lag_.why(); }, .is_quiet = true});
+}
+
+Front::Closure Front::closed_while(std::function<Problem()> why, std::vector<std::string> open) {
+  open.insert(open.end(), {"/grpc.", "/plumbctl/v1/nodes", "/metrics", "/version"});
+  return {std::move(why), std::move(open)};
+}
+
+Problem Front::Closure::find(std::string_view path) const {
+  const Problem problem = why ? why() : Problem();
   const auto opens = [path](const std::string& prefix) { return path.starts_with(prefix); };
-  return why && std::ranges::none_of(open_in_hold_, opens) ? why : Problem();
+  return problem && std::ranges::none_of(open, opens) ? problem : Problem();
 }
 
 // This waits for the first connection. So the store's routes come first, and calls that the store's
@@ -88,11 +98,10 @@ void Front::complete(Port& port) {
   add_grpc_health(world_, port.grpc, probes_, options_.health);
   add_reflection(port.grpc);
   add_grpc_routes(world_, port.http, port.grpc);
-  if (refusal_) {
+  if (refusal_ || lag_.why) {
     port.grpc.wrap([this](Yield&, http2::ServerCall& call, const auto& next) -> http2::GrpcStatus {
-      if (const Problem why = refusal_()) return {http2::GrpcCode::kUnavailable, *why};
-      if (const Problem why = find_hold(call.method())) return {options_.hold_code, *why};
-      return next();
+      std::optional<http2::GrpcStatus> refusal = refuse_call(call.method());
+      return refusal ? std::move(*refusal) : next();
     });
   }
   traffic_.count_calls(port.grpc);
@@ -158,12 +167,23 @@ std::optional<http1::Response> Front::refuse_other_store(const http1::Request& r
 
 std::optional<http1::Response> Front::refuse_client(const http1::Request& request) const {
   Problem why = refusal_ ? refusal_() : Problem();
-  if (!why) why = find_hold(request.path);
+  if (!why) why = hold_.find(request.path);
+  if (!why) why = lag_.find(request.path);
   if (!why || http1::is_probe(request.path) || std::ranges::count(open_paths_, request.path) != 0)
     return std::nullopt;
   http1::Response response = refuse(503, *why);
   http1::mark_as_not_executed(response);
   return response;
+}
+
+std::optional<http2::GrpcStatus> Front::refuse_call(std::string_view method) const {
+  if (const Problem why = refusal_ ? refusal_() : Problem())
+    return http2::GrpcStatus{http2::GrpcCode::kUnavailable, *why};
+  if (const Problem why = hold_.find(method)) return http2::GrpcStatus{options_.hold_code, *why};
+  const Problem why = lag_.find(method);
+  if (!why) return std::nullopt;
+  return http2::GrpcStatus{http2::GrpcCode::kUnavailable,
+                           options_.word_lag ? options_.word_lag(method, *why) : *why};
 }
 
 http1::Response Front::refuse(int status, const std::string& why) const {

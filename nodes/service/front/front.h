@@ -29,6 +29,8 @@ struct FrontOptions {
   ServerHealth health = ServerHealth::kReadiness;
   std::vector<Check> checks = {};                             // these come first
   http2::GrpcCode hold_code = http2::GrpcCode::kUnavailable;  // see Front::hold_while()
+  // Words the refusal of a gRPC method by Front::send_away_while(). Absent: it is `why`.
+  std::function<std::string(std::string_view method, const std::string& why)> word_lag = {};
 };
 
 // What the clients of a node talk to, whatever its store: the servers for HTTP/1 and gRPC, with
@@ -74,6 +76,8 @@ class Front {
   // may start the next node only then. It serves the paths and methods that begin with one of
   // `open`.
   void hold_while(std::function<Problem()> hold, std::vector<std::string> open);
+  // The same for a member that cannot follow its log, whose clients should go to another one.
+  void send_away_while(std::function<Problem()> lag, std::vector<std::string> open);
   void add_metrics(Report report) { reports_.push_back(std::move(report)); }
   // Adds the probes, /version and /metrics to a server that is not one of a port.
   void add_routes(http1::Server& http);
@@ -95,13 +99,22 @@ class Front {
   bool is_drained() const;
 
  private:
+  // While `why` returns a problem, only the paths and methods that begin with one of `open` work.
+  struct Closure {
+    std::function<Problem()> why;
+    std::vector<std::string> open;
+
+    Problem find(std::string_view path) const;
+  };
+
+  static Closure closed_while(std::function<Problem()> why, std::vector<std::string> open);
   void complete(Port& port);
   http1::Response answer(const http1::Request& request, std::string_view route,
                          const std::function<http1::Response()>& next);
   std::optional<http1::Response> refuse_origin(const http1::Request& request) const;
   std::optional<http1::Response> refuse_other_store(const http1::Request& request) const;
   std::optional<http1::Response> refuse_client(const http1::Request& request) const;
-  Problem find_hold(std::string_view path) const;
+  std::optional<http2::GrpcStatus> refuse_call(std::string_view method) const;
   http1::Response refuse(int status, const std::string& why) const;
   void accept(Yield& yield, Listener& listener, Clients& clients, Port& port);
 
@@ -117,8 +130,8 @@ class Front {
   std::function<Problem()> refusal_;
   std::vector<std::string> open_paths_;
   bool is_stopping_ = false;
-  std::function<Problem()> hold_;
-  std::vector<std::string> open_in_hold_;
+  Closure hold_;
+  Closure lag_;
 };
 
 }  // namespace plumbline::service

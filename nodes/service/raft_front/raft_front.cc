@@ -28,6 +28,14 @@ void hold_for_members(Front& front, const replica::ReplicaOptions& options) {
   front.probes().add({.name = "members", .run = check, .is_quiet = true});
 }
 
+// An operator must be able to repair the member, and to save its data.
+void send_clients_away_while_behind(Front& front, const replica::Group& group) {
+  front.send_away_while([&group] { return group.why_behind(); },
+                        {"/etcdserverpb.Cluster/", "/etcdserverpb.Auth/Authenticate",
+                         "/etcdserverpb.Maintenance/", "/v3/cluster/", "/v3/auth/authenticate",
+                         "/v3/maintenance/", "/v1/backup", "/plumbline.Member/"});
+}
+
 }  // namespace
 
 RaftFront::RaftFront(World& world, replica::Group& group, FrontOptions options,
@@ -50,6 +58,8 @@ RaftFront::RaftFront(World& world, replica::Group& group, FrontOptions options,
 
 void RaftFront::attach(replica::Replica& node) {
   node.client_port().set_observer(*this);
+  // A hosted group has a leader and a lag of its own, so the node may serve it well.
+  if (node.hosted() == nullptr) send_clients_away_while_behind(*this, group_);
   for (const auto& [id, group] : node.fixed_groups()) {
     replica::Group* const other = group.get();
     if (other == &group_) continue;
@@ -85,6 +95,7 @@ void RaftFront::report(MetricsText& text) {
   add("plumbline_raft_has_leader", "1 if this member knows a leader.",
       status.leader_replica() != 0);
   add("plumbline_raft_is_leader", "1 if this member leads.", group_.core()->leading() != nullptr);
+  add("plumbline_raft_is_behind", "1 while this member cannot follow the log.", status.is_behind());
   add("plumbline_raft_is_learner", "1 if this member is a learner.", is_learner(group_));
   text.counter("plumbline_raft_leader_changes_total", "Leaders that this member has seen.")
       .add(leader_changes_);

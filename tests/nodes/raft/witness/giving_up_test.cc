@@ -8,16 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "nodes/raft/witness/witness.h"
-#include "nodes/replica/member_file.h"
-#include "nodes/replica/stamp_codec.h"
-
 namespace plumbline::witness {
 namespace {
 
-constexpr Duration kPatience = seconds(10);
 constexpr std::uint64_t kStateBytes = 100;
-constexpr Stuck kStuck{.number = 7, .room = kStateBytes};
+constexpr GroupId kGroup(1);
 
 // Node 1 leads five voters.
 class StuckMembers : public testing::Test {
@@ -52,93 +47,91 @@ class StuckMembers : public testing::Test {
     propose.entries.push_back({{}, raft::EntryKind::kCommand, Blob(Bytes("x"))});
     drive(propose);
   }
-  void report(std::uint32_t node, const Stuck& stuck, Duration later = {}) {
-    giving_up_.receive(NodeId(node), stuck, cores_[0], now_ + later);
+  Holding holding_of(std::uint32_t node, GroupId group = kGroup) const {
+    const raft::Raft& core = cores_[node - 1];
+    return {group, core.last_index(), core.term_at(core.last_index()), core.commit()};
   }
-  void stay_stuck(std::uint32_t node, const Stuck& stuck = kStuck) {
-    report(node, stuck);
-    report(node, stuck, kPatience);
+  // These nodes answer about the first holding.
+  void answer(GivingUp& round, const std::set<std::uint32_t>& nodes) const {
+    for (const std::uint32_t node : nodes) {
+      const raft::Raft& core = cores_[node - 1];
+      GivingUp::Answer answer;
+      if (core.leading() != nullptr) answer.state_bytes = kStateBytes;
+      if (has_stored(core, round.holdings().front())) {
+        answer.copies.push_back(
+            {kGroup, core.self(), core.configuration_index(), core.configuration()});
+      }
+      round.receive(NodeId(node), answer);
+    }
   }
-  std::uint32_t permit(std::uint32_t node, std::set<NodeId> returning = {}) {
-    return giving_up_.permit(NodeId(node), {cores_[0], now_, kStateBytes, std::move(returning)});
+  bool permits(Holding holding, const std::set<std::uint32_t>& answering,
+               std::uint64_t room = kStateBytes) const {
+    GivingUp round(NodeId(5), {holding});
+    answer(round, answering);
+    return round.permits(room);
   }
 
   Instant now_ = Instant() + seconds(100);
   std::vector<raft::Raft> cores_;
   std::set<std::uint32_t> cut_off_;
-  GivingUp giving_up_{kPatience};
 };
 
-TEST_F(StuckMembers, ProgressBeginsThePatienceAgain) {
-  report(5, kStuck);
-  EXPECT_EQ(permit(5), 0U);
-  report(5, {.number = 8, .room = kStateBytes}, kPatience);
-  EXPECT_EQ(permit(5), 0U);
-  report(5, {.number = 8, .room = kStateBytes}, kPatience * 2);
-  EXPECT_EQ(permit(5), 8U);
-  report(5, {}, kPatience * 2);
-  EXPECT_EQ(permit(5), 0U);
+TEST_F(StuckMembers, AMajorityWithoutTheNodeMustAnswer) {
+  write();
+  EXPECT_FALSE(permits(holding_of(5), {1, 2}));
+  EXPECT_FALSE(permits(holding_of(5), {1, 2, 5}));
+  EXPECT_TRUE(permits(holding_of(5), {1, 2, 3}));
 }
 
-TEST_F(StuckMembers, NodeKeepsItsStateIfTheLeadersWouldNotFit) {
-  stay_stuck(5, {.number = 7, .room = kStateBytes - 1});
-  EXPECT_EQ(permit(5), 0U);
-}
-
-TEST_F(StuckMembers, OnlyOneOfTwoMayGiveUpUntilItIsRebuiltOrHasRecovered) {
-  stay_stuck(4);
-  stay_stuck(5);
-  EXPECT_EQ(permit(4, {NodeId(3)}), 0U);
-  EXPECT_EQ(permit(5), 7U);
-  EXPECT_EQ(permit(4), 0U);
-  report(5, {});
-  EXPECT_EQ(permit(4), 7U);
-  // A new leader knows of the rebuild from the configuration.
-  giving_up_ = GivingUp(kPatience);
-  drive(raft::ChangeMembers{
-      .changes = {{.id = ReplicaId(6), .node = NodeId(4), .replaces = ReplicaId(4)}}});
-  stay_stuck(5);
-  EXPECT_EQ(permit(5), 0U);
-}
-
-TEST_F(StuckMembers, OthersThatAreStuckAreNoMajority) {
-  for (const std::uint32_t node : {3U, 4U, 5U}) stay_stuck(node);
-  EXPECT_EQ(permit(5), 0U);
-  report(3, {});
-  EXPECT_EQ(permit(5), 7U);
+TEST_F(StuckMembers, NodeKeepsItsStateWithoutALeaderOrIfThatOfTheLeaderWouldNotFit) {
+  write();
+  EXPECT_FALSE(permits(holding_of(5), {2, 3, 4}));
+  EXPECT_FALSE(permits(holding_of(5), {1, 2, 3, 4}, kStateBytes - 1));
 }
 
 TEST_F(StuckMembers, NodeKeepsAnEntryThatWasCommittedWithItsCopy) {
-  stay_stuck(5);
   cut_off_ = {3, 4};
   write();
   ASSERT_EQ(cores_[0].commit(), cores_[0].last_index());
-  EXPECT_EQ(permit(5), 0U);
+  EXPECT_FALSE(permits(holding_of(5), {1, 2, 3, 4}));
 }
 
-TEST_F(StuckMembers, NodeObeysOnlyAPermissionForItsPresentRequestAndStart) {
-  const raft::GroupIdentity store(7);
-  Witness witness({.protocol = 2, .life = 50}, {.replica = ReplicaId(5)});
-  const Witness::Local local{cores_[4], store, 0, now_};
-  const Stamp permission{.identity = store,
-                         .claim = {.term = cores_[4].term()},
-                         .leads = true,
-                         .heard_life = 50,
-                         .may_give_up = kStuck.number};
-  Stamp of_earlier_start = permission;
-  of_earlier_start.heard_life = 49;
-  Stamp of_earlier_term = permission;
-  of_earlier_term.claim.term = cores_[4].term().previous();
-  EXPECT_FALSE(witness.give_up(of_earlier_start, local, kStuck));
-  EXPECT_FALSE(witness.give_up(of_earlier_term, local, kStuck));
-  EXPECT_FALSE(witness.give_up(permission, local, {.number = 8}));
-  EXPECT_TRUE(witness.takes_part());
+TEST_F(StuckMembers, EachGroupOfTheCopyNeedsItsMajority) {
+  write();
+  GivingUp round(NodeId(5), {holding_of(5), holding_of(5, GroupId(2))});
+  answer(round, {1, 2, 3, 4});
+  EXPECT_FALSE(round.permits(kStateBytes));
+}
 
-  const Bytes sent = replica::put_stamp(permission, {});
-  BytesView received = sent;
-  EXPECT_TRUE(witness.give_up(replica::take_stamp(received).value(), local, kStuck));
-  EXPECT_FALSE(witness.takes_part());
-  EXPECT_TRUE(replica::decode_past(replica::encode_past(witness.past())).value().gives_up);
+TEST_F(StuckMembers, ANodeWithoutALogKeepsItsDataUntilAMajorityHasWhatIsCommitted) {
+  cut_off_ = {3, 4};
+  write();
+  const Holding set_aside{.group = kGroup, .last = {}, .term = {}, .committed = cores_[0].commit()};
+  EXPECT_FALSE(permits(set_aside, {1, 2, 3, 4}));
+  cut_off_ = {};
+  for (int heartbeats = 0; heartbeats < 2; ++heartbeats) {
+    now_ = cores_[0].next_deadline();
+    drive(raft::DeadlineReached{});
+  }
+  EXPECT_TRUE(permits(set_aside, {1, 2, 3, 4}));
+}
+
+TEST_F(StuckMembers, EntriesOfAFormerLeaderThatCanNeverBeCommittedNeedNoCopy) {
+  write();
+  const Term led = cores_[0].term();
+  const LogIndex later = cores_[0].last_index().plus(10);
+  EXPECT_TRUE(has_stored(cores_[0], {kGroup, later, led.previous(), {}}));
+  EXPECT_FALSE(has_stored(cores_[0], {kGroup, later, led, {}}));
+}
+
+TEST(Volume, SpaceIsTakenByOthersIfNoneStaysFreeAndTheyHoldHalfOfAReserve) {
+  const auto is_taken = [](std::uint64_t free, std::uint64_t others) {
+    return Volume{.free = free, .used = 100 + others, .own = 100, .reserve = 34, .segment = 1}
+        .is_taken_by_others();
+  };
+  EXPECT_TRUE(is_taken(0, 34));
+  EXPECT_FALSE(is_taken(0, 2));
+  EXPECT_FALSE(is_taken(20, 1000));
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ static_assert(std::is_constructible_v<etcd::Node, World&, ReplicaOptions> &&
 // A map that asks for a token, and records some calls.
 class GuardedMap final : public Store {
  public:
-  explicit GuardedMap(std::vector<std::string>& calls) : calls_(calls) {}
+  GuardedMap(World& /*world*/, std::vector<std::string>& calls) : calls_(calls) {}
   ~GuardedMap() override { calls_.push_back("leave " + replica_->options().store); }
 
   Traits traits() override {
@@ -55,8 +55,8 @@ class GuardedMap final : public Store {
 TEST(StoreNode, StoreServesClientsAfterAttachAndEndsBeforeItsReplica) {
   std::vector<std::string> calls;
   Cluster cluster({.nodes = 1, .make = [&](World& world, std::vector<ReplicaOptions> groups) {
-                     return std::make_unique<StoreNode<GuardedMap>>(
-                         world, std::make_unique<GuardedMap>(calls), std::move(groups));
+                     return std::make_unique<StoreNode<GuardedMap>>(world, std::move(groups),
+                                                                    calls);
                    }});
   const NodeId node = cluster.elect();
   wire::ClientRequest put = put_request("k", "v");

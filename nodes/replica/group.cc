@@ -53,7 +53,7 @@ void Group::propose(std::vector<Proposal> commands) {
     const BytesView command = proposal.command.view();
     const bool adds_data =
         !(options_.frees_space ? options_.frees_space(command) : map_command_frees_space(command));
-    if (adds_data && !lacks_space() && !repairs_.admit(command.size())) {
+    if (adds_data && !repairs_.admit(command.size())) {
       proposal.done({.how = Ended::kOverloaded});
     } else {
       admitted.push_back(std::move(proposal));

@@ -180,7 +180,9 @@ class Group {
   std::uint64_t reserve_bytes() const;
   void shorten_log() { snapshots_.shorten_log(); }
   bool is_shortening() const { return snapshots_.is_shortening(); }
-  void disk_stays_full() { requests_.disk_stays_full(); }
+  void disk_stays_full() {
+    if (!repairs_.has_filled_disk()) requests_.disk_stays_full();
+  }
   // How long the log of several groups may be before this one must not need its oldest segment.
   std::uint64_t shared_log_bytes_max() const;
   // Makes the oldest segment needless for this group, with a snapshot if it must.

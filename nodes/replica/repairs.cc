@@ -26,6 +26,8 @@ const trace::Probe kSlowed{"replica.writers_slowed", trace::Probe::Need::kOption
 constexpr Duration kObserveEvery = milliseconds(100);
 // A follower that restarts goes on where it was.
 constexpr Duration kSilenceMax = seconds(60);
+// A node is exhausted for a moment whenever it releases or lends its reserve.
+constexpr Duration kExhaustedMax = seconds(5);
 // A backlog may exceed the state by this many snapshot intervals or limits of the log.
 constexpr std::uint64_t kLogsInBacklog = 4;
 constexpr std::uint64_t kSegmentsInFile = 4;
@@ -43,7 +45,9 @@ class Repairs::Repair {
         backlog_(world_.disk, name, kSegmentsInFile * owner.group_.options().log.segment_bytes),
         held_(snapshot),
         counted_(snapshot),
-        heard_at_(world_.clock.now()) {}
+        heard_at_(world_.clock.now()),
+        has_space_at_(heard_at_),
+        began_with_space_(!owner.log_.is_full()) {}
 
   ReplicaId follower() const { return follower_; }
   // The follower has the entries up to here, or has them in its snapshot.
@@ -122,7 +126,15 @@ class Repairs::Repair {
     changed_.set();
   }
 
-  bool admit(std::uint64_t bytes) { return !pace_ || pace_->admit(bytes); }
+  // The backlog, and the files that the transfer keeps, are the likely cause.
+  bool has_filled_disk() const {
+    return began_with_space_ && is_moving() && owner_->log_.is_full();
+  }
+  // A store that was full before refuses writes with that reason.
+  bool admit(std::uint64_t bytes) {
+    if (!pace_ || (owner_->log_.is_full() && !has_filled_disk())) return true;
+    return pace_->admit(bytes) && !has_filled_disk();
+  }
 
  private:
   // The entries of the backlog are on their way.
@@ -168,7 +180,8 @@ class Repairs::Repair {
     const RepairPace::Facts facts = measure(log.is_full() ? 0 : free);
     if (has_caught_up(facts.lag) || now - heard_at_ > kSilenceMax) return finish();
     committed_before_ = core().commit();
-    if (log.is_full() && !log.has_space_for_deletes() && backlog_.bytes_after(held_) != 0)
+    if (!log.is_full() || log.has_space_for_deletes()) has_space_at_ = now;
+    if (now - has_space_at_ > kExhaustedMax && backlog_.bytes_after(held_) != 0)
       return abandon("its disk is full");
     if (!pace_) pace_.emplace(facts);
     const RepairPace::Verdict verdict = pace_->observe(facts);
@@ -178,7 +191,7 @@ class Repairs::Repair {
                           ? "its own disk is short of space"
                           : "these entries exceed the size of a snapshot"));
     }
-    if (pace_->slows_writers() && !log.is_full() && !std::exchange(has_slowed_, true)) {
+    if (pace_->slows_writers() && began_with_space_ && !std::exchange(has_slowed_, true)) {
       world_.trace.reached(kSlowed);
       group().notice("slows writes until " + name() +
                      " has caught up: its own disk is short of space for the log");
@@ -313,6 +326,8 @@ class Repairs::Repair {
   std::uint64_t snapshot_bytes_ = 0;
   LogIndex committed_before_{UINT64_MAX};  // at the last observation
   Instant heard_at_;
+  Instant has_space_at_;  // for deletes, at least
+  const bool began_with_space_;
   Instant observe_at_;
   bool has_arrived_ = false;
   bool is_in_vain_ = false;
@@ -390,6 +405,10 @@ raft::Update Repairs::step_and_keep(UniqueFunction<raft::Update()> step) {
 }
 
 bool Repairs::is_moving() const { return std::ranges::any_of(running_, &Repair::is_moving); }
+
+bool Repairs::has_filled_disk() const {
+  return std::ranges::any_of(running_, &Repair::has_filled_disk);
+}
 
 bool Repairs::admit(std::uint64_t bytes) {
   return std::ranges::all_of(running_, [bytes](const auto& one) { return one->admit(bytes); });

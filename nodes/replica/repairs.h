@@ -45,6 +45,8 @@ class Repairs {
   bool is_running() const { return !running_.empty(); }
   // A follower is receiving its snapshot, or the entries after it.
   bool is_moving() const;
+  // The disk has become full during such a repair. Another leader would have to begin it again.
+  bool has_filled_disk() const;
 
  private:
   class Repair;

@@ -10,6 +10,7 @@ import unittest
 from support import STORES, insist, main, until
 from support.disk_node import value_of
 from support.growing_store import DISCOVERY
+from support.other_program import taking_space
 from support.slipping_store import PAIRS
 from support.small_store import NODES, VOLUME_MIB, SmallStore, enter_mount_namespace
 
@@ -109,8 +110,11 @@ class OnVolumes(unittest.TestCase):
             store.await_uptime(15)  # longer than a member waits before it gives up
             self.assertNotIn(GIVES_UP, store.nodes[3].log())
             notes.unlink()
+        store.nodes[3].await_line(GIVES_UP)
+        # The node holds on to the space of its state.
+        with taking_space(store.path / "n3"):
+            store.nodes[3].await_line("is whole again")
         await_whole(store)
-        self.assertIn(GIVES_UP, store.nodes[3].log())
         self.expect_all_keys(store)
 
 

@@ -1,5 +1,7 @@
 #include "nodes/replica/codec.h"
 
+#include <zstd.h>
+
 #include <utility>
 
 #include "network/wire/messages.pb.h"
@@ -11,6 +13,8 @@ namespace {
 
 constexpr std::uint32_t kRaftVersion = 2;
 constexpr std::uint32_t kSnapshotVersion = 1;
+constexpr std::size_t kCompressedAtLeast = 16 << 10;
+constexpr std::size_t kCompressedAtMost = 4 << 20;
 constexpr auto kLastKind = static_cast<std::uint32_t>(raft::MessageKind::kReadReply);
 
 void to_wire(GroupId group, const raft::Message& message, wire::RaftMessage& out) {
@@ -144,9 +148,19 @@ std::optional<PeerMessage> ack_from_wire(const wire::SnapshotAck& in) {
                   .to = ReplicaId(in.to()),
                   .transfer = in.transfer(),
                   .received = in.received(),
-                  .verdict = *verdict};
+                  .verdict = *verdict,
+                  .decompresses = in.decompresses()};
   if (in.has_room()) ack.room = in.room();
   return PeerMessage{GroupId(in.group()), ack};
+}
+
+bool decompress(wire::PeerMessage& in) {
+  const Bytes& frame = in.compressed();
+  const auto size = ZSTD_getFrameContentSize(frame.data(), frame.size());
+  if (size > kCompressedAtMost) return false;
+  Bytes fields(size, '\0');
+  return ZSTD_decompress(fields.data(), fields.size(), frame.data(), frame.size()) == size &&
+         in.MergeFromString(fields);
 }
 
 std::optional<PeerMessage> kind_from_wire(wire::PeerMessage& in) {
@@ -157,6 +171,7 @@ std::optional<PeerMessage> kind_from_wire(wire::PeerMessage& in) {
     case wire::PeerMessage::kHeartbeat:
     case wire::PeerMessage::kCopyQuestion:
     case wire::PeerMessage::kCopyAnswer:
+    case wire::PeerMessage::kCompressed:
     case wire::PeerMessage::KIND_NOT_SET: break;
   }
   return std::nullopt;
@@ -209,7 +224,20 @@ Bytes encode(GroupId group, const SnapshotAck& ack, raft::GroupIdentity identity
   out.set_received(ack.received);
   out.set_verdict(wire_verdict(ack.verdict));
   if (ack.room) out.set_room(*ack.room);
+  out.set_decompresses(ack.decompresses);
   return message.SerializeAsString();
+}
+
+Bytes compressed(Bytes message) {
+  if (message.size() < kCompressedAtLeast || message.size() > kCompressedAtMost) return message;
+  wire::PeerMessage out;
+  Bytes& frame = *out.mutable_compressed();
+  frame.resize(message.size() - message.size() / 16);  // zstd fails if it saves less
+  const std::size_t size =
+      ZSTD_compress(frame.data(), frame.size(), message.data(), message.size(), /*level=*/1);
+  if (ZSTD_isError(size) != 0) return message;
+  frame.resize(size);
+  return out.SerializeAsString();
 }
 
 // Protobuf merges messages that follow each other.
@@ -224,6 +252,7 @@ Bytes with_disk_full(Bytes message, bool is_full) {
 std::optional<PeerMessage> decode_peer(BytesView bytes) {
   wire::PeerMessage in;
   if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
+  if (in.has_compressed() && !decompress(in)) return std::nullopt;
   std::optional<PeerMessage> message = kind_from_wire(in);
   if (message) message->life = in.life();
   if (message) message->disk_full = in.disk_full();

@@ -40,6 +40,8 @@ Bytes encode(GroupId group, const raft::Message& message, raft::GroupIdentity id
              std::uint64_t life = 0, LogIndex applied = {});
 Bytes encode(GroupId group, const SnapshotChunk& chunk, raft::GroupIdentity identity = {});
 Bytes encode(GroupId group, const SnapshotAck& ack, raft::GroupIdentity identity = {});
+// The same encoded message, in fewer bytes if that is worth the time of its receiver.
+Bytes compressed(Bytes message);
 // Sets wire::PeerMessage::disk_full in an encoded message.
 Bytes with_disk_full(Bytes message, bool is_full);
 // A chunk that is handed out has passed its checksum and lies within its content; it brings a

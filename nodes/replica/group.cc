@@ -136,6 +136,7 @@ bool Group::receive(NodeId from, PeerMessage&& got) {
       snapshots_.inbox()->arrived(std::move(*chunk));
     }
   } else if (const auto* const ack = std::get_if<SnapshotAck>(&got.message)) {
+    repairs_.note_ack(*ack);
     if (snapshots_.outbox() && ack->to == options_.self) snapshots_.outbox()->acknowledged(*ack);
   }
   return true;
@@ -260,17 +261,18 @@ void Group::send(const raft::Message& message) {
 void Group::transmit(const raft::Message& message, std::uint64_t life) {
   const std::optional<NodeId> to = node_of(message.to);
   if (!to) return;
-  world_.transport.send(
-      *to, {name_of(message.kind), message.term.value, message.index.value},
-      with_disk_full(encode(options_.group, message, identity_.origin.identity, life, applied_),
-                     log_.is_full()));
+  Bytes bytes = repairs_.fit_to_link(
+      message.to, encode(options_.group, message, identity_.origin.identity, life, applied_));
+  world_.transport.send(*to, {name_of(message.kind), message.term.value, message.index.value},
+                        with_disk_full(std::move(bytes), log_.is_full()));
 }
 
 void Group::send(const SnapshotChunk& chunk) {
   const std::optional<NodeId> to = node_of(chunk.to);
   if (!to) return;
-  world_.transport.send(*to, {kSnapshotChunkName, chunk.content.index.value, chunk.offset},
-                        encode(options_.group, chunk, identity_.origin.identity));
+  world_.transport.send(
+      *to, {kSnapshotChunkName, chunk.content.index.value, chunk.offset},
+      repairs_.fit_to_link(chunk.to, encode(options_.group, chunk, identity_.origin.identity)));
 }
 
 void Group::send(const SnapshotAck& ack) {

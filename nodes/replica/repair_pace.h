@@ -43,6 +43,8 @@ class RepairPace {
   // Whether the leader may log a write of this size now. If so, it counts.
   bool admit(std::uint64_t bytes);
   bool slows_writers() const { return slows_; }
+  // Bytes in a second, lately.
+  std::uint64_t delivery_rate() const { return delivery_rate_; }
   bool is_moving() const { return has_moved_ && last_.now - moved_at_ < kStopsAfter; }
 
  private:
@@ -50,7 +52,7 @@ class RepairPace {
   Instant began_;
   Instant moved_at_;
   bool has_moved_ = false;
-  std::uint64_t delivery_rate_ = 0;  // bytes in a second, lately
+  std::uint64_t delivery_rate_ = 0;
   // What was written in the time in which no write was held back.
   std::uint64_t free_written_ = 0;
   Duration free_time_;

@@ -32,6 +32,8 @@ constexpr Duration kExhaustedMax = seconds(5);
 constexpr std::uint64_t kLogsInBacklog = 4;
 constexpr std::uint64_t kSegmentsInFile = 4;
 constexpr std::uint64_t kCloseInKept = 4;
+// Bytes in a second. Above this, compression would cost more time than it saves.
+constexpr std::uint64_t kCompressesBelow = 64 << 20;
 
 }  // namespace
 
@@ -124,6 +126,11 @@ class Repairs::Repair {
     if (progress() == nullptr) return;
     backlog_.add(std::move(append));
     changed_.set();
+  }
+
+  void note_ack(const SnapshotAck& ack) { decompresses_ = ack.decompresses; }
+  bool wants_compression() const {
+    return decompresses_ && is_moving() && pace_->delivery_rate() < kCompressesBelow;
   }
 
   // The backlog, and the files that the transfer keeps, are the likely cause.
@@ -329,6 +336,7 @@ class Repairs::Repair {
   Instant has_space_at_;  // for deletes, at least
   const bool began_with_space_;
   Instant observe_at_;
+  bool decompresses_ = false;
   bool has_arrived_ = false;
   bool is_in_vain_ = false;
   std::optional<RepairPace> pace_;
@@ -380,6 +388,16 @@ bool Repairs::take_over(const raft::Message& snapshot) {
 
 void Repairs::note_reply(const raft::Message& reply, LogIndex applied) {
   if (Repair* const repair = find(reply.from)) repair->note_reply(reply, applied);
+}
+
+void Repairs::note_ack(const SnapshotAck& ack) {
+  if (Repair* const repair = find(ack.from)) repair->note_ack(ack);
+}
+
+Bytes Repairs::fit_to_link(ReplicaId follower, Bytes message) const {
+  const Repair* const repair = find(follower);
+  if (repair == nullptr || !repair->wants_compression()) return message;
+  return compressed(std::move(message));
 }
 
 raft::Update Repairs::step_and_keep(UniqueFunction<raft::Update()> step) {

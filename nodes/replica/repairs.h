@@ -6,6 +6,7 @@
 
 #include "nodes/raft/raft.h"
 #include "nodes/replica/node_log.h"
+#include "nodes/replica/snapshot_message.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::replica {
@@ -37,6 +38,9 @@ class Repairs {
   bool take_over(const raft::Message& snapshot);
   // After the core has received this reply, whose sender had applied that entry.
   void note_reply(const raft::Message& reply, LogIndex applied);
+  void note_ack(const SnapshotAck& ack);
+  // An encoded message for this follower, which is compressed if its repair is slow.
+  Bytes fit_to_link(ReplicaId follower, Bytes message) const;
   // For a step of the core that may cut the log.
   raft::Update step_and_keep(UniqueFunction<raft::Update()> step);
 

@@ -94,6 +94,7 @@ void SnapshotInbox::release_next_early() {
 void SnapshotInbox::answer(const SnapshotChunk& chunk, SnapshotVerdict verdict) {
   SnapshotAck ack = receiver_.answer(chunk, verdict);
   ack.room = std::exchange(room_, std::nullopt);
+  ack.decompresses = true;
   ports_.send(ack);
 }
 

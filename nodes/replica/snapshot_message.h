@@ -56,6 +56,7 @@ struct SnapshotAck {
   SnapshotVerdict verdict = SnapshotVerdict::kGoOn;
   // It is refused because it does not fit: the receiver has space for a snapshot of this size.
   std::optional<std::uint64_t> room = std::nullopt;
+  bool decompresses = false;  // The receiver understands compressed messages.
 
   friend bool operator==(const SnapshotAck&, const SnapshotAck&) = default;
 };

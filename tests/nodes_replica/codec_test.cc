@@ -220,6 +220,29 @@ TEST(Codec, RefusesAChunkWhoseBytesOrContentWereChanged) {
   EXPECT_TRUE(refused_with([](auto& c) { c.set_version(2); }));
 }
 
+TEST(Codec, ACompressedMessageIsShorterAndKeepsItsFields) {
+  raft::Message append;
+  append.entries.push_back({Term(1), raft::EntryKind::kCommand, Blob(Bytes(100'000, 'x'))});
+  const Bytes bytes = compressed(encode(GroupId(1), append, {}, 0, LogIndex(7)));
+  EXPECT_LT(bytes.size(), 1000U);
+  const std::optional<PeerMessage> got = decode_peer(with_disk_full(bytes, true));
+  ASSERT_TRUE(got);
+  EXPECT_EQ(std::get<raft::Message>(got->message), append);
+  EXPECT_EQ(got->applied, LogIndex(7));
+  EXPECT_TRUE(got->disk_full);
+}
+
+TEST(Codec, RefusesACompressedMessageThatIsCutOrNoFrame) {
+  raft::Message append;
+  append.entries.push_back({Term(1), raft::EntryKind::kCommand, Blob(Bytes(100'000, 'x'))});
+  wire::PeerMessage message;
+  ASSERT_TRUE(message.ParseFromString(compressed(encode(GroupId(1), append))));
+  message.mutable_compressed()->pop_back();
+  EXPECT_FALSE(decode_peer(message.SerializeAsString()));
+  message.set_compressed("no frame");
+  EXPECT_FALSE(decode_peer(message.SerializeAsString()));
+}
+
 TEST(Codec, RefusesMessagesOfOtherVersionsAndKinds) {
   wire::PeerMessage peer;
   wire::RaftMessage& message = *peer.mutable_raft();

@@ -124,12 +124,13 @@ void Connection::read_stream(Yield& yield) {
 void Connection::begin_probes() { probe_after(kFirstProbeAfter); }
 
 // A client that has closed its socket looks like one that has only finished writing. But it answers
-// GOAWAY with a reset, so the next GOAWAY fails, and that ends its calls.
+// GOAWAY with a reset, so the next GOAWAY fails. That ends its calls, and frees the responses that
+// wait for a window, whose calls may be over already.
 void Connection::probe_after(Duration pause) {
-  if (calls_.empty() || pause > kLinger) return;
+  if ((calls_.empty() && unread() == 0) || pause > kLinger) return;
   world_.tasks.call_at(world_.clock.now() + pause, [weak = weak_from_this(), pause] {
     const auto self = weak.lock();
-    if (self == nullptr || self->calls_.empty()) return;
+    if (self == nullptr || (self->calls_.empty() && self->unread() == 0)) return;
     self->refuse_further_calls();
     self->update();
     self->probe_after(pause * 4);

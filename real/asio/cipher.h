@@ -8,6 +8,7 @@
 
 #include "nodes/base/bytes.h"
 #include "nodes/base/result.h"
+#include "nodes/base/unique_function.h"
 #include "nodes/world/streams.h"
 
 // What this module needs of TLS. `real/tls` implements it, so that a program without TLS does not
@@ -35,6 +36,9 @@ class Cipher {
   virtual void finish_writing() = 0;
   // See CertifiedStream.
   virtual std::string peer_name() const = 0;
+  // Reads and writes fail once the peer's certificate is revoked. `call`, which may be absent, lets
+  // a silent connection end then too. Both this and `call` run on the node's loop.
+  virtual void on_revoked(UniqueFunction<void()> /*call*/) {}
 };
 
 // Makes the ciphers of one kind of connection.
@@ -58,6 +62,7 @@ struct Encryption {
   std::shared_ptr<Ciphers> servers;      // made through AsioWorld::tls_world()
 };
 
+inline constexpr char kRevoked[] = "its certificate is revoked";
 // Reasons for report() that no cipher can know.
 inline constexpr char kHandshakeStalls[] = "the handshake has not ended in time";
 inline constexpr char kHandshakeBreaks[] =

@@ -23,7 +23,9 @@ CipherStream::CipherStream(std::unique_ptr<AsioStream> inner, std::unique_ptr<Ci
       cipher_(std::move(cipher)),
       ciphers_(std::move(ciphers)),
       handshakes_(handshakes),
-      peer_(std::move(peer)) {}
+      peer_(std::move(peer)) {
+  end_when_revoked();
+}
 
 // A peer that has finished writing may keep its socket open, and must still get all that was sent.
 CipherStream::~CipherStream() {
@@ -179,6 +181,25 @@ void CipherStream::reset() {
   was_reset_ = true;
   if (is_established_ && !failure_) failure_ = Error{Errc::kReset, {}};
   inner_->reset();
+}
+
+void CipherStream::end_when_revoked() {
+  cipher_->on_revoked([this] {
+    if (!failure_) fail(kRevoked);
+    inner_->reset();
+  });
+}
+
+// The loop must not touch the socket of a thread. There, the next read or write ends the stream.
+void CipherStream::leave() {
+  if (std::exchange(is_on_loop_, false)) cipher_->on_revoked({});
+  inner_->leave();
+}
+
+void CipherStream::join(ThreadNumber thread) {
+  inner_->join(thread);
+  is_on_loop_ = thread == kLoop;
+  if (is_on_loop_) end_when_revoked();
 }
 
 std::string CipherStream::peer_name() const {

@@ -60,8 +60,8 @@ class CipherStream : public CertifiedStream, public KnowsOrigin, public MovableS
 
   // The handshake stays on the loop, and so do the node's certificates and their reloads.
   bool can_leave() const override { return is_established_ && !failure_ && inner_->can_leave(); }
-  void leave() override { inner_->leave(); }
-  void join(ThreadNumber thread) override { inner_->join(thread); }
+  void leave() override;
+  void join(ThreadNumber thread) override;
   Status write_or_rest(Yield& yield, Bytes& bytes) override;
 
  private:
@@ -73,6 +73,7 @@ class CipherStream : public CertifiedStream, public KnowsOrigin, public MovableS
   Result<bool> receive(Yield& yield);
   void deliver_alert(Yield& yield);
   void send_end();
+  void end_when_revoked();
   // Tells the operator, and makes all later calls fail.
   Error fail(const std::string& reason);
 
@@ -88,6 +89,7 @@ class CipherStream : public CertifiedStream, public KnowsOrigin, public MovableS
   bool awaits_peer_ = false;      // the handshake needs further bytes for its next step
   std::optional<Error> failure_;
   Bytes unsent_;  // encrypted by write_or_rest()
+  bool is_on_loop_ = true;
   bool is_established_ = false;
   bool has_received_ = false;
   bool was_reset_ = false;

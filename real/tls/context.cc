@@ -5,6 +5,7 @@
 #include "nodes/base/assert.h"
 #include "nodes/world/address.h"
 #include "real/tls/credentials.h"
+#include "real/tls/open_peers.h"
 #include "real/tls/session.h"
 
 namespace plumbline::tls {
@@ -16,6 +17,10 @@ constexpr auto kRetryEvery = std::chrono::seconds(1);
 
 }  // namespace
 
+Context::Context(Setup setup) : setup_(std::move(setup)) {
+  if (!setup_.settings.crl_file.empty()) open_ = std::make_shared<OpenPeers>();
+}
+
 Result<std::shared_ptr<Credentials>> Context::read() const { return Credentials::read(setup_); }
 
 Result<std::shared_ptr<Credentials>> Context::read_renewed() const {
@@ -24,6 +29,11 @@ Result<std::shared_ptr<Credentials>> Context::read_renewed() const {
   if (!renewed) return renewed;
   if (Status good = (*renewed)->check_renewal_of(*credentials_); !good) return good.error();
   return renewed;
+}
+
+void Context::use(std::shared_ptr<Credentials> credentials) {
+  credentials_ = std::move(credentials);
+  if (open_) open_->check_with(credentials_);
 }
 
 Status Context::load() {
@@ -62,21 +72,22 @@ const Credentials& Context::current() {
   return *credentials_;
 }
 
-std::shared_ptr<Credentials> Context::credentials_of_nodes() const {
-  if (!setup_.nodes) return nullptr;
-  setup_.nodes->follow_files();
-  return setup_.nodes->credentials_;
+std::unique_ptr<real::Cipher> Context::begin(Side side, const std::string& host) {
+  follow_files();
+  Session::Trust nodes;
+  if (setup_.nodes) {
+    setup_.nodes->follow_files();
+    nodes = {setup_.nodes->credentials_, setup_.nodes->open_};
+  }
+  Ssl ssl = side == Side::kAccepting ? credentials_->accept() : credentials_->connect(host);
+  return std::make_unique<Session>(Session::Trust{credentials_, open_}, std::move(ssl),
+                                   std::move(nodes));
 }
 
-std::unique_ptr<real::Cipher> Context::accept() {
-  follow_files();
-  return std::make_unique<Session>(credentials_, credentials_->accept(), credentials_of_nodes());
-}
+std::unique_ptr<real::Cipher> Context::accept() { return begin(Side::kAccepting, {}); }
 
 std::unique_ptr<real::Cipher> Context::connect(const std::string& host) {
-  follow_files();
-  return std::make_unique<Session>(credentials_, credentials_->connect(host),
-                                   credentials_of_nodes());
+  return begin(Side::kConnecting, host);
 }
 
 void Context::report(Side side, const Address& peer, const std::string& reason) {

@@ -5,7 +5,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "nodes/base/result.h"
@@ -16,6 +15,7 @@
 namespace plumbline::tls {
 
 class Credentials;
+class OpenPeers;
 
 // Makes the ciphers of one kind of connection.
 class Context final : public real::Ciphers {
@@ -46,17 +46,19 @@ class Context final : public real::Ciphers {
     // connection whose two ends both have this.
     std::shared_ptr<Context> nodes = {};
     std::string advice = {};  // ends each notice of a failure
+    // A caller's certificate needs serverAuth too. One CA may sign those of nodes and of clients.
+    bool accepts_only_servers = false;
   };
 
-  explicit Context(Setup setup) : setup_(std::move(setup)) {}
+  explicit Context(Setup setup);
 
   // Reads the files, and changes nothing. Errors: kInvalid, with a line for the operator.
   Result<std::shared_ptr<Credentials>> read() const;
   // The same, but it also refuses a certificate that would fail where the present one works.
   // REQUIRES: it has credentials.
   Result<std::shared_ptr<Credentials>> read_renewed() const;
-  // For all later connections.
-  void use(std::shared_ptr<Credentials> credentials) { credentials_ = std::move(credentials); }
+  // For all later connections. Open ones end if their certificates are revoked now.
+  void use(std::shared_ptr<Credentials> credentials);
   // Both.
   Status load();
   // Where read() finds the certificate from now on.
@@ -77,10 +79,11 @@ class Context final : public real::Ciphers {
   };
 
   void follow_files();
-  std::shared_ptr<Credentials> credentials_of_nodes() const;
+  std::unique_ptr<real::Cipher> begin(Side side, const std::string& host);
 
   Setup setup_;
   std::shared_ptr<Credentials> credentials_;
+  std::shared_ptr<OpenPeers> open_;           // null without a revocation list
   std::map<std::string, Failures> failures_;  // by reason
   std::string bad_version_;                   // of the files, when they last could not be used
   std::chrono::steady_clock::time_point retry_at_;

@@ -148,6 +148,7 @@ Credentials::Credentials(const Context::Setup& setup)
       flags_(setup.flags),
       needs_server_auth_(setup.needs_server_auth),
       needs_client_auth_(setup.needs_client_auth),
+      accepts_only_servers_(setup.accepts_only_servers),
       version_(version_of_files(settings_)),
       verifies_servers_(setup.verifies_servers),
       context_(SSL_CTX_new(TLS_method())) {
@@ -305,6 +306,10 @@ int Credentials::verify(X509_STORE_CTX* chain, void* self) {
   int result = X509_V_ERR_UNSPECIFIED;
   if (!is_between_nodes(ssl)) {
     result = own.check_chain(chain);
+    if (result == X509_V_OK && own.accepts_only_servers_ && SSL_is_server(ssl) == 1) {
+      result = own.check(X509_STORE_CTX_get0_cert(chain), X509_STORE_CTX_get0_untrusted(chain),
+                         X509_PURPOSE_SSL_SERVER);
+    }
   } else if (SSL_is_server(ssl) == 1 || nodes_of(ssl)->take_over(ssl)) {
     result = own.check_node(chain, *nodes_of(ssl));
   }

@@ -37,6 +37,7 @@ class Credentials {
   void offer_to_nodes(SSL* ssl);
   // Whether a listener with these credentials would accept their certificate from a caller.
   bool accepts_itself() const;
+  bool is_revoked(X509* certificate) const;
 
   // Refuses another certificate that has a flaw which that of `former` has not.
   Status check_renewal_of(const Credentials& former) const;
@@ -63,13 +64,13 @@ class Credentials {
   int check_chain(X509_STORE_CTX* chain) const;
   int check(X509* leaf, STACK_OF(X509) * untrusted, int purpose) const;
   int check_node(X509_STORE_CTX* chain, const Credentials& nodes) const;
-  bool is_revoked(X509* certificate) const;
   bool has_allowed_name(X509* certificate) const;
 
   const Settings settings_;
   const Context::Flags flags_;
   const bool needs_server_auth_;
   const bool needs_client_auth_;
+  const bool accepts_only_servers_;
   const std::string version_;
   const bool verifies_servers_;
   const Owned<SSL_CTX, SSL_CTX_free> context_;

@@ -61,7 +61,8 @@ Context::Setup for_peers(const Options& options, const TakeNotice& notice) {
       .notice = notice,
       .versions = options.versions,
       .needs_server_auth = true,
-      .needs_client_auth = options.peers.requires_certificates()};
+      .needs_client_auth = options.peers.requires_certificates(),
+      .accepts_only_servers = true};
 }
 
 Context::Setup for_servers(const Options& options, const TakeNotice& notice) {

@@ -30,10 +30,10 @@ std::string reason_of(const SSL* ssl, unsigned long error) {
 
 }  // namespace
 
-Session::Session(std::shared_ptr<const Credentials> credentials, Ssl ssl,
-                 std::shared_ptr<Credentials> nodes)
-    : credentials_(std::move(credentials)), nodes_(std::move(nodes)), ssl_(std::move(ssl)) {
-  if (nodes_) nodes_->offer_to_nodes(ssl_.get());
+Session::Session(Trust own, Ssl ssl, Trust nodes)
+    : own_(std::move(own)), nodes_(std::move(nodes)), ssl_(std::move(ssl)) {
+  if (nodes_.credentials) nodes_.credentials->offer_to_nodes(ssl_.get());
+  if (own_.open || nodes_.open) peer_ = std::make_shared<OpenPeer>();
   BIO* const bio = BIO_new(buffers());
   PLUMB_ASSERT(bio != nullptr);
   BIO_set_data(bio, this);
@@ -82,14 +82,35 @@ Result<bool> Session::shake_hands() {
   if (failure_) return *failure_;
   ERR_clear_error();
   const int result = SSL_do_handshake(ssl_.get());
-  if (result == 1) return true;
-  if (SSL_get_error(ssl_.get(), result) == SSL_ERROR_WANT_READ) return false;
-  return fail();
+  if (result != 1) {
+    if (SSL_get_error(ssl_.get(), result) == SSL_ERROR_WANT_READ) return false;
+    return fail();
+  }
+  join_open_peers();
+  if (has_failed()) return *failure_;
+  return true;
+}
+
+void Session::join_open_peers() {
+  if (!peer_ || !peer_->chain.empty()) return;
+  peer_->remember_chain(ssl_.get());
+  if (own_.open) own_.open->add(peer_);
+  if (nodes_.open && is_between_nodes(ssl_.get())) nodes_.open->add(peer_);
+}
+
+void Session::on_revoked(UniqueFunction<void()> call) {
+  if (peer_) peer_->on_revoked = std::move(call);
+}
+
+bool Session::has_failed() {
+  if (!failure_ && peer_ && peer_->is_revoked) failure_ = Error{Errc::kReset, real::kRevoked};
+  return failure_.has_value();
 }
 
 // Takes all records that have arrived and fit. An error or the end after some bytes is reported by
 // the next call.
 Result<std::optional<std::size_t>> Session::read(std::span<char> into) {
+  if (has_failed()) return *failure_;
   SSL* const ssl = ssl_.get();
   const auto has_ended = [&] { return (SSL_get_shutdown(ssl) & SSL_RECEIVED_SHUTDOWN) != 0; };
   std::size_t filled = 0;
@@ -110,7 +131,7 @@ Result<std::optional<std::size_t>> Session::read(std::span<char> into) {
 }
 
 Status Session::write(BytesView bytes) {
-  if (failure_) return *failure_;
+  if (has_failed()) return *failure_;
   // Each record of 16 KiB grows by some 30 bytes.
   output_.reserve(output_.size() + bytes.size() + bytes.size() / 256 + 64);
   std::size_t size = 0;
@@ -128,7 +149,8 @@ std::string Session::peer_name() const {
   if (is_between_nodes(ssl_.get())) return {};  // the authority of nodes names no users
   const X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
   const bool is_verified = certificate != nullptr && SSL_get_verify_result(ssl_.get()) == X509_V_OK;
-  return is_verified && credentials_->names_users() ? common_name_of(certificate) : std::string();
+  return is_verified && own_.credentials->names_users() ? common_name_of(certificate)
+                                                        : std::string();
 }
 
 Error Session::fail() {

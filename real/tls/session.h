@@ -6,15 +6,21 @@
 
 #include "real/asio/cipher.h"
 #include "real/tls/credentials.h"
+#include "real/tls/open_peers.h"
 
 namespace plumbline::tls {
 
 // One end of a connection: OpenSSL between two buffers.
 class Session final : public real::Cipher {
  public:
-  // `ssl` comes from `credentials`. For `nodes`, see Context::Setup.
-  Session(std::shared_ptr<const Credentials> credentials, Ssl ssl,
-          std::shared_ptr<Credentials> nodes = {});
+  // Of one Context.
+  struct Trust {
+    std::shared_ptr<Credentials> credentials;
+    std::shared_ptr<OpenPeers> open;  // may be null
+  };
+
+  // `ssl` comes from `own`. For `nodes`, which may be empty, see Context::Setup.
+  Session(Trust own, Ssl ssl, Trust nodes);
 
   void receive(BytesView bytes) override;
   Bytes take_output() override;
@@ -23,6 +29,7 @@ class Session final : public real::Cipher {
   Status write(BytesView bytes) override;
   void finish_writing() override;
   std::string peer_name() const override;
+  void on_revoked(UniqueFunction<void()> call) override;
 
  private:
   static const BIO_METHOD* buffers();
@@ -30,9 +37,12 @@ class Session final : public real::Cipher {
   static int write_output(BIO* bio, const char* bytes, std::size_t count, std::size_t* size);
   // Takes the reason from OpenSSL.
   Error fail();
+  void join_open_peers();
+  bool has_failed();
 
-  const std::shared_ptr<const Credentials> credentials_;
-  const std::shared_ptr<Credentials> nodes_;
+  const Trust own_;
+  const Trust nodes_;
+  std::shared_ptr<OpenPeer> peer_;  // null without a revocation list
   Bytes input_;
   std::size_t taken_ = 0;  // of the input
   Bytes output_;

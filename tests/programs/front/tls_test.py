@@ -1,6 +1,8 @@
 """TLS of plumbd and plumbctl, as processes: tls_test.py PROGRAMS."""
 
 import base64
+import contextlib
+import http.client
 import json
 import re
 import shutil
@@ -148,6 +150,32 @@ class Members(tls_nodes.Nodes):
                 self.store[node].stop()
                 shutil.rmtree(self.store.path / f"n{node}.etcd")
 
+    def test_a_client_certificate_of_the_same_authority_does_not_open_the_peer_port(self):
+        flags = serving(self.ca.issue("peer"), "--peer-") + requiring(self.ca, "--peer-")
+        self.store.start(1, 2, flags=flags)
+        with self.ca.client_context(self.client).wrap_socket(
+                self.connect(self.store.peer(1)), server_hostname="localhost") as caller:
+            self.assertRaisesRegex(ssl.SSLError, "ALERT", caller.recv, 1)
+        self.store[1].await_line("refuses the node at", "lacks the key usage")
+        self.insist(*self.plumbctl(1, "put", "a", "b"))
+
+    def test_a_node_that_is_revoked_loses_its_connections(self):
+        flags = self.peer_tls()
+        crl = self.store.path / "peers.crl"
+        shutil.copy(self.peer_ca.revoke(), crl)
+        leaving = self.peer_ca.issue("leaving")
+        self.store.launch(1, 2, flags=[*flags, "--peer-crl-file", crl])
+        self.store[3].start(*serving(leaving, "--peer-"), *requiring(self.peer_ca, "--peer-"))
+        self.insist(*self.plumbctl(1, "put", "a", "before"))
+        for node in (1, 2):
+            self.store[node].await_line("is connected to node 3")
+            self.store[3].await_line(f"is connected to node {node}")
+        shutil.copy(self.peer_ca.revoke(leaving), crl)
+        for node in (1, 2):
+            self.store[node].await_line("has lost its connection to node 3")
+            self.store[3].await_line(f"has lost its connection to node {node}")
+        self.insist(*self.plumbctl(1, "put", "a", "after"))
+
     def test_node_without_a_right_certificate_is_refused(self):
         flags = self.peer_tls()
         revoked = self.peer_ca.issue("peer")
@@ -238,7 +266,7 @@ class Clients(tls_nodes.Nodes):
             shutil.copy(source, target)
         self.start("mvcc", *serving(own), *requiring(self.ca), "--client-crl-file", crl)
         leaving = self.ca.issue("leaving")
-        old = self.https(leaving)
+        old = self.https()
         until(lambda: status_of(old) == 200)
         renewed = self.ca.issue("renewed")
         shutil.copy(self.ca.revoke(leaving), crl)
@@ -251,6 +279,25 @@ class Clients(tls_nodes.Nodes):
         self.assertEqual(common_name_of(self.connect_with_tls()), "renewed")
         self.assertRaises(OSError, status_of, self.https(leaving))
         self.assertEqual((status_of(old), common_name_of(old.sock)), (200, "server"))
+
+    def test_a_revoked_certificate_loses_its_open_connections(self):
+        crl = self.store.path / "own.crl"
+        shutil.copy(self.ca.revoke(), crl)
+        self.start("mvcc", *self.client_tls, "--client-crl-file", crl)
+        leaving = self.ca.issue("leaving")
+        watches = []
+        for connection in (self.https(leaving), self.https()):
+            until(lambda connection=connection: status_of(connection) == 200)
+            connection.request("POST", "/v3/watch", '{"create_request": {"key": "YQ=="}}')
+            watches.append(connection.getresponse())
+            self.assertIn(b"created", watches[-1].readline())
+        shutil.copy(self.ca.revoke(leaving), crl)
+        self.store[1].await_line(READ_AGAIN)
+        self.insist(*self.etcdctl(1, *self.trust(), "put", "a", "secret"))
+        self.assertIn(b"events", watches[1].readline())
+        with contextlib.suppress(OSError, http.client.IncompleteRead):
+            self.assertEqual(watches[0].readline(), b"")
+        self.store[1].await_line("its certificate is revoked")
 
     def test_common_name_is_the_user(self):
         self.start("mvcc", *self.client_tls)

@@ -47,13 +47,18 @@ http1::Response begin_backup(Yield& yield, Store& store, const Access& access,
 }  // namespace
 
 void add_backup_route(Router& router, Store& store) {
+  // Each change copies the pages that it replaces.
+  const auto places = std::make_shared<backup::Places>(
+      store.world(),
+      backup::SlowReaders::Store{.is_full = [&store] { return store.group().disk_is_full(); },
+                                 .drops = [&store] { return store.machine().revision().value; },
+                                 .notice = store.group().options().notice});
   router.add({.method = "GET",
               .path = "/v1/backup",
               .summary = "The whole store at one revision, as a SQLite file",
               .needs = Needs::kAdmin,
               .content_type = kSqliteType},
-             [&store, places = std::make_shared<backup::Places>(store.world())](Yield& yield,
-                                                                                const Call& call) {
+             [&store, places](Yield& yield, const Call& call) {
                if (auto place = places->take(yield, call.request))
                  return begin_backup(yield, store, call.access, std::move(place));
                return refuse({503, because(why::kBackupLimit, backup::Places::kRefusal)});

@@ -69,6 +69,7 @@ class Store {
 
   const namespaces::Machine& machine() const { return machine_of(group_); }
   World& world() const { return world_; }
+  const replica::Group& group() const { return group_; }
   LiveState& live() { return *live_; }
   const forward::Executor& executor() const { return executor_; }
   const Guard& guard() const { return guard_; }

@@ -14,9 +14,12 @@
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/auth/permissions.h"
 #include "nodes/etcd/field_writer.h"
+#include "nodes/etcd/frozen_readers.h"
 #include "nodes/etcd/outline.h"
 #include "nodes/etcd/range_response.h"
 #include "nodes/etcd/response.h"
+#include "nodes/fiber/read_in_room.h"
+#include "nodes/storage/engine.h"
 #include "nodes/world/memory_budget.h"
 
 namespace plumbline::etcd {
@@ -24,11 +27,12 @@ namespace {
 
 const trace::Probe kResponseInPieces{"mvcc.response_in_pieces", trace::Probe::Need::kOptional};
 
-// The room of a response also stands for the write buffers that its frozen records keep.
+// So many responses can sort at a time.
 constexpr std::uint64_t kLongResponsesAtOnce = 16;
 constexpr std::uint64_t kLongResponseRoomMax = 32 << 20;
 constexpr std::uint64_t kResponsePieceBytes = 256 << 10;
-// Frozen records also keep their space on the disk.
+// Frozen records keep the engine's write buffers of their moment, and their space on the disk.
+constexpr std::uint64_t kKeptBuffersMax = 16;
 constexpr Duration kUnreadPieceTimeMax = seconds(60);
 
 // Resets a call when the time has passed, unless this was destroyed before.
@@ -45,6 +49,15 @@ class DropAt {
   TimerId timer_;
 };
 
+backup::SlowReaders::Store store_of_responses(World& world, replica::Group& group) {
+  backup::SlowReaders::Store store = store_of_readers(world, group);
+  store.lacks_memory = [&group] {
+    const storage::Engine* const engine = machine_of(group).engine();
+    return engine != nullptr && engine->kept_buffers() > kKeptBuffersMax;
+  };
+  return store;
+}
+
 }  // namespace
 
 // One response. When its call is over, no status reaches the client, so any may be returned.
@@ -53,15 +66,17 @@ class LongResponses::Sending {
   Sending(LongResponses& owner, Yield& yield, http2::ServerCall& call, Executor::Answer answer)
       : world_(owner.world_),
         group_(owner.group_),
+        readers_(owner.readers_),
         yield_(yield),
         call_(call),
         answer_(std::move(answer)),
-        whole_bytes_(marks::limit("etcd.short_response_piece", owner.whole_bytes_max(), 1)),
+        whole_bytes_(marks::limit("etcd.short_response_piece",
+                                  std::min(owner.whole_bytes_max(), 2 * kResponsePieceBytes), 1)),
         sort_bytes_(owner.whole_bytes_max()) {}
 
   http2::GrpcStatus run(const Request& request, bool is_stream) {
     is_stream_ = is_stream;
-    room_ = call_.wait_for_room(yield_, 2 * sort_bytes_);
+    room_ = call_.wait_for_room(yield_, whole_bytes_ + sort_bytes_);
     if (!room_) return {};
     if (http2::GrpcStatus status = freeze(request); !status.ok()) return status;
     Bytes whole;
@@ -165,60 +180,97 @@ class LongResponses::Sending {
     return !refusal_;
   }
 
-  // One piece is read while the one before it leaves. Each has at least one key.
-  bool make_room(std::uint64_t piece_bytes) {
-    const std::uint64_t for_pieces =
-        std::min(response_->size(), 2 * std::max(piece_bytes, response_->longest_key()));
-    // Four times the memory makes a quarter of the scans.
-    if (response_->sorts() && room_->try_resize(for_pieces + 4 * sort_bytes_)) sort_bytes_ *= 4;
-    const std::uint64_t needed = for_pieces + (response_->sorts() ? sort_bytes_ : 0);
-    if (needed <= room_->bytes() || room_->try_resize(needed)) return true;
-    room_.reset();
-    room_ = call_.wait_for_room(yield_, needed);
-    return room_ != nullptr;
-  }
-
   http2::GrpcStatus send_pieces() {
     world_.trace.reached(kResponseInPieces);
-    const std::uint64_t piece_bytes = std::min(kResponsePieceBytes, whole_bytes_ / 2);
-    if (!make_room(piece_bytes)) return {};
+    room_.reset();
+    reader_ = readers_.add([this] { call_.drop(); });
     // The JSON gateway needs the header first, and a stream has it in its last message.
     const Bytes header = header_at(group_, answer_.revision);
     bool goes_on = is_stream_ ||
                    (http2::begin_long_message(yield_, call_, header.size() + response_->size()) &&
-                    write(header));
+                    write({header}));
     while (goes_on && !response_->is_done()) {
       marks::may_stall(yield_, "etcd.response_piece");
-      Bytes piece;
-      goes_on = read(ClientWork::kScan,
-                     [&] { piece = response_->read(records(), piece_bytes, sort_bytes_); });
-      if (is_stream_) piece = as_stream_message(response_->is_done() ? piece + header : piece);
-      goes_on = goes_on && (piece.empty() || write(std::move(piece)));
+      HeldBytes piece;
+      goes_on = read_piece(piece);
+      if (is_stream_)
+        piece.bytes = as_stream_message(response_->is_done() ? piece.bytes + header : piece.bytes);
+      goes_on = goes_on && (piece.bytes.empty() || write(std::move(piece)));
     }
     if (!goes_on && !call_.over()) call_.drop();  // no status may follow a part of a message
     return {};
   }
 
-  bool write(Bytes bytes) {
+  // A piece has at least one key. With spare room, it is read while the one before it leaves.
+  bool read_piece(HeldBytes& piece) {
+    const std::uint64_t piece_bytes = whole_bytes_ / 2;
+    const std::uint64_t most =
+        std::min(response_->size(), std::max(piece_bytes, response_->longest_key()));
+    if (!has_spare_room(world_, most)) wait_for_client();
+    std::uint64_t sort_bytes = response_->sorts() ? sort_bytes_ : 0;
+    const std::uint64_t run_bytes = room_ ? room_->bytes() : 0;
+    // Four times the memory makes a quarter of the scans.
+    if (has_spare_room(world_, most + 4 * sort_bytes - run_bytes)) sort_bytes *= 4;
+    if (!take_room(most + std::max(sort_bytes, run_bytes))) return false;
+    std::uint64_t kept = 0;
+    const bool is_read = read(ClientWork::kScan, [&] {
+      piece.bytes = response_->read(records(), piece_bytes, sort_bytes);
+      kept = std::min(response_->run_bytes(), 4 * sort_bytes_);
+    });
+    piece.room = std::exchange(room_, nullptr);
+    piece.room->resize(std::min<std::uint64_t>(piece.bytes.size(), piece.room->bytes()));
+    if (kept != 0 && (kept <= piece_bytes || has_spare_room(world_, kept)))
+      room_ = memory_of(world_)->try_take(MemoryUse::kAnswer, kept);
+    if (!room_) response_->forget_run();
+    return is_read;
+  }
+
+  // Responses that wait take turns, piece by piece. None may hold room meanwhile.
+  bool take_room(std::uint64_t bytes) {
+    room_.reset();
+    room_ = memory_of(world_)->try_take(MemoryUse::kAnswer, bytes);
+    if (room_) return !call_.over();
+    response_->forget_run();
+    wait_for_client();
+    room_ = call_.wait_for_room(yield_, bytes);
+    return room_ != nullptr;
+  }
+
+  void wait_for_client() {
     const DropAt limit(world_.tasks, world_.clock.now() + kUnreadPieceTimeMax, call_);
-    SharedBytes piece = std::make_shared<HeldBytes>(HeldBytes{std::move(bytes), room_});
+    reader_->begin_wait();
+    call_.wait_until_writable(yield_);
+    reader_->end_wait();
+  }
+
+  bool write(HeldBytes bytes) {
+    wait_for_client();
+    SharedBytes piece = std::make_shared<HeldBytes>(std::move(bytes));
     return is_stream_ ? call_.write_shared(yield_, {std::move(piece)})
                       : http2::continue_long_message(yield_, call_, std::move(piece));
   }
 
   World& world_;
   replica::Group& group_;
+  backup::SlowReaders& readers_;
   Yield& yield_;
   http2::ServerCall& call_;
   Executor::Answer answer_;
   const std::uint64_t whole_bytes_;
-  std::uint64_t sort_bytes_;
+  const std::uint64_t sort_bytes_;
   bool is_stream_ = false;
-  Room room_;
+  Room room_;  // between two pieces: of the keys that are sorted already
+  std::shared_ptr<backup::KeptReader> reader_;
   std::shared_ptr<const HistoryPin> frozen_;
   std::optional<OutlinedResponse> response_;
   std::optional<mvcc::Refusal> refusal_;
 };
+
+LongResponses::LongResponses(World& world, replica::Group& group, std::uint64_t bytes)
+    : world_(world),
+      group_(group),
+      bytes_(bytes),
+      readers_(world, store_of_responses(world, group)) {}
 
 // The other half of the room is for sorting.
 std::uint64_t LongResponses::whole_bytes_max() const {

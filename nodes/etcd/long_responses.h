@@ -5,19 +5,23 @@
 #include "network/http2/server.h"
 #include "nodes/etcd/executor.h"
 #include "nodes/replica/group.h"
+#include "nodes/service/backup/slow_readers.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::etcd {
 
 // Sends responses of any length with a fixed amount of memory. It reads their keys in pieces from
 // frozen records, so later writes and compactions do not affect them.
+//
+// While a response waits for its client, it holds room only for the piece that is on its way. All
+// else that it holds then is spare room (nodes/fiber/read_in_room.h).
 class LongResponses {
  public:
   // `bytes`: see MaintenanceOptions::response_bytes.
-  LongResponses(World& world, replica::Group& group, std::uint64_t bytes)
-      : world_(world), group_(group), bytes_(bytes) {}
+  // REQUIRES: this lives as long as the node.
+  LongResponses(World& world, replica::Group& group, std::uint64_t bytes);
 
-  // A response up to this length is sent in one piece.
+  // No longer response may be in memory at once.
   std::uint64_t whole_bytes_max() const;
   // `answer` is the outline of a write, or the refusal of a read that has exceeded its limit. With
   // `is_stream`, each piece is a message of KV.RangeStream.
@@ -30,6 +34,7 @@ class LongResponses {
   World& world_;
   replica::Group& group_;
   const std::uint64_t bytes_;
+  backup::SlowReaders readers_;
 };
 
 }  // namespace plumbline::etcd

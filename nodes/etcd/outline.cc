@@ -222,6 +222,14 @@ Bytes OutlinedResponse::read(const mvcc::Backend& backend, std::uint64_t bytes,
   return piece;
 }
 
+std::uint64_t OutlinedResponse::run_bytes() const {
+  return is_done() || !parts_[next_].keys ? 0 : parts_[next_].keys->run_bytes();
+}
+
+void OutlinedResponse::forget_run() {
+  if (!is_done() && parts_[next_].keys) parts_[next_].keys->forget_run();
+}
+
 // The outline has its own copy of the request. A retry may bring another request under the same
 // sequence number, whose permissions no member has checked.
 Bytes encode_outline(const Request& request, Revision before, BytesView response) {

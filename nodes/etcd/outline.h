@@ -37,6 +37,9 @@ class OutlinedResponse {
   // The next piece has about `bytes` at most, unless it has only one key. It ends before a key.
   Bytes read(const mvcc::Backend& backend, std::uint64_t bytes, std::uint64_t sort_bytes);
   bool is_done() const { return next_ == parts_.size(); }
+  // As in mvcc::Selection, between two pieces.
+  std::uint64_t run_bytes() const;
+  void forget_run();
 
  private:
   friend class ResponsePlanner;

@@ -34,6 +34,13 @@ inline Room wait_to_read(Yield& yield, World& world, std::size_t bytes_max) {
   return wait_for_room(yield, world, MemoryUse::kRelayed, bytes);
 }
 
+// Whether an answer may hold these further bytes only to be faster, as when it reads ahead. Its
+// client decides for how long, so all such bytes together leave half of the share to other answers.
+inline bool has_spare_room(World& world, std::size_t bytes) {
+  const MemoryBudget& budget = *memory_of(world);
+  return budget.held() + bytes <= budget.share(MemoryUse::kAnswer) / 2;
+}
+
 inline SharedBytes shared(Bytes bytes) {
   return std::make_shared<HeldBytes>(HeldBytes{std::move(bytes)});
 }

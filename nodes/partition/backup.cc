@@ -24,7 +24,8 @@ namespace {
 const trace::Probe kPinnedAgain{"partition.backup_round_repeated", trace::Probe::Need::kOptional};
 
 constexpr int kPinRoundsMax = 6;
-constexpr Duration kKeepPinsEvery = seconds(10);
+// So that a full node does not take the backup for stalled (backup::SlowReaders).
+constexpr Duration kKeepPinsEvery = seconds(1);
 
 bool has_same_state(const mkv::Reply& one, const mkv::Reply& other) {
   return one.state().SerializeAsString() == other.state().SerializeAsString();
@@ -103,7 +104,9 @@ class WholeBackup {
     const mkv::Reply page = router_.send(yield, call, context_.after(kDataTimeMax));
     // A late PIN of an earlier round may have replaced the pin.
     if (page.fate() != mkv::Reply::DONE || !has_same_state(page, pin))
-      return Error{Errc::kRefused, "node " + std::to_string(call.node()) + " has failed meanwhile"};
+      return Error{Errc::kRefused,
+                   "node " + std::to_string(call.node()) +
+                       " has failed meanwhile, or has needed the space of the old rows"};
     Status added = from_.empty() ? add("", encode_range(pin.state())) : Status();
     const auto& rows = page.response().rows();
     for (int i = 0; added && i < rows.size(); ++i) {

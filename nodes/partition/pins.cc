@@ -3,6 +3,7 @@
 #include "nodes/base/marks.h"
 #include "nodes/base/why.h"
 #include "nodes/partition/host/reader.h"
+#include "nodes/replica/hosted_groups.h"
 
 namespace plumbline::partition {
 namespace {
@@ -22,6 +23,24 @@ mkv::Reply reply_with_state(const mkv::GroupState& state) {
 
 }  // namespace
 
+Pins::Pins(Context& context, Writer& writer, Reads& reads)
+    : context_(context),
+      writer_(writer),
+      reads_(reads),
+      readers_(context.world, {.is_full = [&context] { return context.node.is_full(); },
+                               .drops = [this] { return count_changes(); },
+                               .notice = context.node.options().notice}) {}
+
+// All partitions of a node share its engine, so a pin of one keeps the old rows of all.
+std::uint64_t Pins::count_changes() const {
+  std::uint64_t changes = 0;
+  for (const GroupId group : context_.node.hosted()->running()) {
+    if (const std::shared_ptr<Part> part = context_.parts->find(group))
+      changes += part->state().position();
+  }
+  return changes;
+}
+
 mkv::Reply Pins::answer(Yield& yield, GroupId group, const mkv::Call& call, Instant deadline) {
   const std::string& name = call.path();
   if (call.kind() == mkv::Call::PIN) return pin(yield, group, name, deadline);
@@ -29,10 +48,10 @@ mkv::Reply Pins::answer(Yield& yield, GroupId group, const mkv::Call& call, Inst
   const auto found = backups_.find(name);
   if (found == backups_.end()) return make_reply(mkv::Reply::INVALID);
   if (call.kind() == mkv::Call::DROP_PINS) {
-    context_.world.tasks.cancel_timer(found->second.timer);
-    backups_.erase(found);
+    drop(name);
     return make_reply(mkv::Reply::INVALID);
   }
+  found->second.reader->begin_wait();
   found->second.end = context_.after(kKeptFor);
   if (call.kind() == mkv::Call::KEEP_PINS) return make_reply(mkv::Reply::DONE);
   if (!found->second.groups.contains(group)) return make_reply(mkv::Reply::INVALID);
@@ -57,7 +76,11 @@ mkv::Reply Pins::pin(Yield& yield, GroupId group, const std::string& name, Insta
   const auto [backup, is_new] = backups_.try_emplace(name);
   backup->second.groups[group] = std::move(*at);
   backup->second.end = context_.after(kKeptFor);
-  if (is_new) drop_when_due(name);
+  if (is_new) {
+    backup->second.reader = readers_.add([this, name] { drop(name); });
+    drop_when_due(name);
+  }
+  backup->second.reader->begin_wait();
   return reply;
 }
 
@@ -70,6 +93,12 @@ mkv::Reply Pins::read(Yield& yield, const Reading& at, const Bytes& from) {
   mkv::Reply reply = reply_with_state(at.record->state());
   for (mkv::Row& row : *rows) *reply.mutable_response()->add_rows() = std::move(row);
   return reply;
+}
+
+void Pins::drop(const std::string& name) {
+  const auto found = backups_.find(name);
+  context_.world.tasks.cancel_timer(found->second.timer);
+  backups_.erase(found);
 }
 
 void Pins::drop_when_due(const std::string& name) {

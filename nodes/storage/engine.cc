@@ -274,6 +274,11 @@ std::uint64_t Engine::bytes() const {
   return tables + parts_->database()->layers.bytes();
 }
 
+std::uint64_t Engine::kept_buffers() const {
+  return parts_->database()->layers.kept_bytes() /
+         std::max<std::uint64_t>(parts_->options.flush_bytes, 1);
+}
+
 std::uint64_t Engine::compaction_bytes() const {
   const std::uint64_t usual = kReservedTables * parts_->options.table_bytes;
   // A table exceeds its usual size by its last record, and a new one by its last commit.

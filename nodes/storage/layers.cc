@@ -85,6 +85,13 @@ std::uint64_t Layers::frozen_bytes() const {
   return frozen_bytes_;
 }
 
+std::uint64_t Layers::kept_bytes() const {
+  const std::lock_guard lock(mutex_);
+  std::uint64_t all = 0;
+  for (const auto& [layer, bytes] : dropped_) all += layer.expired() ? 0 : bytes;
+  return all;
+}
+
 std::optional<Layers::Piece> Layers::oldest_of(const View& view) const {
   const std::lock_guard lock(mutex_);
   const std::shared_ptr<Layer>& oldest = list_->back();
@@ -109,6 +116,8 @@ void Layers::drop_if_stored() {
   const Layer& oldest = *list_->back();
   if (!oldest.is_frozen() || stored_ < oldest.committed()) return;
   frozen_bytes_ -= oldest.bytes();
+  std::erase_if(dropped_, [](const auto& one) { return one.first.expired(); });
+  dropped_.emplace_back(list_->back(), oldest.bytes());
   stored_ = 0;
   list_ = std::make_shared<List>(list_->begin(), list_->end() - 1);
 }

@@ -5,6 +5,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "nodes/storage/layer.h"
@@ -65,6 +66,8 @@ class Layers {
   View with_writes() const;
   std::uint64_t bytes() const;
   std::uint64_t frozen_bytes() const;
+  // Of the layers that have left the list, and that readers still keep.
+  std::uint64_t kept_bytes() const;
   bool is_held() const;
 
   // The oldest commits of the view that the tables lack.
@@ -80,7 +83,8 @@ class Layers {
 
   mutable std::mutex mutex_;
   std::shared_ptr<const List> list_ = std::make_shared<List>(List{std::make_shared<Layer>()});
-  Layer::Number stored_ = 0;  // of the last layer
+  std::vector<std::pair<std::weak_ptr<Layer>, std::uint64_t>> dropped_;  // with their bytes
+  Layer::Number stored_ = 0;                                             // of the last layer
   std::uint64_t frozen_bytes_ = 0;
   bool follows_flush_ = false;
   const Layer* held_ = nullptr;

@@ -4,6 +4,7 @@
 
 #include "network/http2/server.h"
 #include "nodes/etcd/executor.h"
+#include "nodes/etcd/frozen_readers.h"
 #include "nodes/etcd/maintenance/compactor.h"
 #include "nodes/etcd/maintenance/comparison.h"
 #include "nodes/etcd/maintenance/maintenance_options.h"
@@ -56,7 +57,7 @@ class Maintenance {
   Sweeper sweeper_;
   Comparison comparison_;
   bool is_defragmenting_ = false;
-  backup::Places snapshots_{world_};
+  backup::Places snapshots_{world_, store_of_readers(world_, group_)};
 };
 
 }  // namespace plumbline::etcd

@@ -38,6 +38,21 @@ void Selection::visit(const Backend& backend, std::uint64_t sort_bytes, const Ta
   if (is_done_) run_ = std::vector<Rank>();
 }
 
+std::uint64_t Selection::run_bytes() const {
+  std::uint64_t bytes = run_.capacity() * sizeof(Rank);
+  for (const Rank& rank : run_) bytes += rank.key.size() + rank.value.size();
+  return bytes;
+}
+
+void Selection::forget_run() {
+  if (!run_.empty()) {
+    first_unshown_ = std::move(run_.back());
+    end_of_run_.reset();
+    is_last_run_ = false;
+  }
+  run_ = std::vector<Rank>();
+}
+
 bool Selection::visit_in_order(const Backend& backend, const Take& take) {
   for (KeyScan scan = scan_of(backend, range_.keys); scan.next();) {
     if (!passes(range_, scan)) continue;
@@ -73,6 +88,7 @@ void Selection::sort_next_run(const Backend& backend, std::uint64_t sort_bytes) 
     Rank rank = rank_of(scan);
     if (first_left_out && !before(rank, *first_left_out)) continue;
     if (end_of_run_ && !before(*end_of_run_, rank)) continue;
+    if (first_unshown_ && before(rank, *first_unshown_)) continue;
     bytes += rank.memory();
     run_.push_back(std::move(rank));
     std::ranges::push_heap(run_, before);

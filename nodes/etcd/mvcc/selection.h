@@ -23,6 +23,9 @@ class Selection {
   using Take = std::function<bool(BytesView key, const KeyScan& scan)>;
   void visit(const Backend& backend, std::uint64_t sort_bytes, const Take& take);
   bool is_done() const { return is_done_; }
+  // The memory of the sorted keys that were not shown yet. After forget_run(), they cost a scan.
+  std::uint64_t run_bytes() const;
+  void forget_run();
   // The limit of the range has cut off keys. REQUIRES: is_done().
   bool has_more() const { return has_more_; }
 
@@ -56,6 +59,7 @@ class Selection {
   bool has_more_ = false;
   std::vector<Rank> run_;  // the next keys, the first one last
   std::optional<Rank> end_of_run_;
+  std::optional<Rank> first_unshown_;  // at the last forget_run()
   bool is_last_run_ = false;
 };
 

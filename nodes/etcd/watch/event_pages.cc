@@ -6,6 +6,7 @@
 #include "nodes/etcd/field_writer.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/etcd/watch/events.h"
+#include "nodes/fiber/read_in_room.h"
 #include "nodes/fiber/wait_for_room.h"
 
 namespace plumbline::etcd {
@@ -127,17 +128,14 @@ Result<std::vector<EventPages::Page>> EventPages::read_response(Yield& yield,
   Result<Page> page = read(yield, reading);
   if (!page) return page.error();
   reading.until = page->extent->last;
-  std::size_t bytes = page->extent->bytes;
   std::vector<Page> pages{std::move(*page)};
   while (!takes_fragments && reading.until && pages.back().extent->next.revision == reading.until) {
     reading.from = pages.back().extent->next;
     marks::may_stall(yield, "watch.within_revision");
     page = load(yield, reading, nullptr);
     if (!page) return page.error();
-    bytes += page->extent->bytes;
     // The caller will wait for room for a page without bytes, and must hold no later one then.
-    if (!pages.back().bytes || bytes > memory_of(world_)->share(MemoryUse::kAnswer) / 2 ||
-        marks::unusual("watch.page_dropped")) {
+    if (!pages.back().bytes || !has_spare_room(world_, 0) || marks::unusual("watch.page_dropped")) {
       page->bytes.reset();
     }
     pages.push_back(std::move(*page));

@@ -30,6 +30,7 @@ std::shared_ptr<Place> Places::take(Yield& yield, std::function<void()> end) {
     for (std::size_t number = 0; number < kCount; ++number) {
       if (!places_[number].expired()) continue;
       auto place = std::make_shared<Place>(Place{world_.clock, number, std::move(end)});
+      if (readers_ && place->end) place->kept = readers_->add(place->end);
       places_[number] = place;
       return place;
     }

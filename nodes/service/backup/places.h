@@ -4,8 +4,10 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <utility>
 
 #include "network/http1/message.h"
+#include "nodes/service/backup/slow_readers.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::backup {
@@ -16,7 +18,9 @@ struct Place {
   template <class Write>
   bool send(const Write& write) {
     idle_since = clock.now();
+    if (kept) kept->begin_wait();
     const bool is_sent = write();
+    if (kept) kept->end_wait();
     if (is_sent) idle_since = Instant::never();
     return is_sent;
   }
@@ -27,6 +31,7 @@ struct Place {
   std::size_t number = 0;     // from 0
   std::function<void()> end;  // makes that write fail; may be absent
   Instant idle_since = Instant::never();
+  std::shared_ptr<KeptReader> kept = {};  // may be null
 };
 
 // A node sends only a few backups at a time, because each keeps the data of its moment on the disk.
@@ -36,7 +41,11 @@ class Places {
   static constexpr const char* kRefusal =
       "4 backups are running, which is the limit of a node; repeat the request later";
 
+  // For backups that keep nothing on this node's disk.
   explicit Places(World& world) : world_(world) {}
+  // REQUIRES: this lives as long as the node.
+  Places(World& world, SlowReaders::Store store)
+      : world_(world), readers_(std::make_unique<SlowReaders>(world, std::move(store))) {}
 
   // If none is free, the backup whose client has read nothing for longest loses its place after
   // 10 s. This waits for that, and returns null as soon as all clients have read within 2 s.
@@ -46,6 +55,7 @@ class Places {
 
  private:
   World& world_;
+  std::unique_ptr<SlowReaders> readers_;  // may be null
   std::array<std::weak_ptr<Place>, kCount> places_;
 };
 

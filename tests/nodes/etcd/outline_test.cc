@@ -64,7 +64,12 @@ Bytes read_in_pieces(const mvcc::Backend& records, BytesView outline) {
   auto response = std::get<OutlinedResponse>(
       OutlinedResponse::plan(records, -1, outline, kAmple.response_bytes, sort_bytes));
   Bytes whole;
-  while (!response.is_done()) whole += response.read(records, draw(400), sort_bytes);
+  while (!response.is_done()) {
+    whole += response.read(records, draw(400), sort_bytes);
+    if (draw(3) != 0) continue;
+    response.forget_run();
+    RC_ASSERT(response.run_bytes() == 0U);
+  }
   RC_ASSERT(whole.size() == response.size());
   return whole;
 }

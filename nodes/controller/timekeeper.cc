@@ -48,7 +48,8 @@ Timekeeper::Timekeeper(World& world, replica::Group& group, forward::Executor& e
 Duration Timekeeper::now() {
   // Clients wait for the replay, so they cannot renew their keys meanwhile.
   if (!group_.has_replayed()) return live_.summary().clock;
-  return clock_.read(world_.clock.now(), group_.core()->term(), live_.summary().clock);
+  const Duration stopped = deadlines_.stopped();
+  return clock_.read(world_.clock.now() - stopped, group_.core()->term(), live_.summary().clock);
 }
 
 bool Timekeeper::has_work() {

@@ -7,6 +7,7 @@
 #include "nodes/controller/options.h"
 #include "nodes/service/forward/executor.h"
 #include "nodes/service/lease/log_clock.h"
+#include "nodes/service/raft_front/deadline_clock.h"
 
 namespace plumbline::controller {
 
@@ -39,6 +40,7 @@ class Timekeeper {
   const LiveState& live_;
   const Options& options_;
   lease::LogClock clock_;
+  service::DeadlineClock deadlines_{world_.clock, group_, service::DeadlineClock::Needs::kWrite};
   // Keys were deleted up to this revision while space was short. Their values are in the history.
   // Each member notes this, because a full leader hands over.
   Revision deleted_until_;

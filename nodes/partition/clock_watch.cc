@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "nodes/partition/pipeline/timestamps.h"
+#include "nodes/replica/hosted_groups.h"
 
 namespace plumbline::partition {
 namespace {
@@ -14,6 +15,8 @@ namespace {
 const trace::Probe kOutvoted{"partition.clock_outvoted", trace::Probe::Need::kOptional};
 
 constexpr Duration kJumpMin = microseconds(pipeline::kClockTolerance);
+// Keys have absolute times of expiry, so a lag cannot last. Clients have this long to renew them.
+constexpr Duration kRenewWithin = seconds(60);
 constexpr Duration kCompareEvery = seconds(5);
 constexpr Duration kAskClocksAgainAfter = milliseconds(10);
 constexpr int kFirstPatience = 3;
@@ -22,6 +25,10 @@ constexpr Duration kSampleAgeMax = seconds(3600);
 constexpr Duration kGapReportEvery = seconds(3600);
 constexpr std::uint64_t kMicrosecondsOfSecond = 1'000'000;
 constexpr std::uint64_t kReportedGap = kMicrosecondsOfSecond * 7 * 24 * 3600;
+
+bool disagree(std::uint64_t one, std::uint64_t other) {
+  return std::max(one, other) - std::min(one, other) > pipeline::kClockTolerance;
+}
 
 std::string seconds_between(std::uint64_t one, std::uint64_t other) {
   return std::to_string((std::max(one, other) - std::min(one, other)) / kMicrosecondsOfSecond) +
@@ -32,6 +39,7 @@ std::string seconds_between(std::uint64_t one, std::uint64_t other) {
 
 void ClockWatch::run(Yield& yield) {
   for (;; context_.pause(yield, context_.options.patience)) {
+    follow_refusals();
     look_for_jump();
     if (open_ == 0 &&
         (answered_.size() + 1 < members_ || context_.world.clock.now() >= next_round_))
@@ -48,23 +56,33 @@ bool ClockWatch::prepare(Yield& yield, GroupId group, Instant deadline) {
     if (open_ == 0) begin_round();
     if (!context_.pause(yield, kAskClocksAgainAfter, deadline)) return false;
   }
-  look_for_jump();
-  if (!sampled_.wait(yield, context_.world, deadline, [this] { return !holds_requests_; }))
-    return false;
+  follow_refusals();
   report_gap(part->state());
   return true;
 }
 
-// The other clocks may have been set at the same time, so their samples are renewed.
+void ClockWatch::follow_refusals() {
+  const Duration stopped = deadlines_.stopped();
+  const Duration added = stopped - std::exchange(stopped_, stopped);
+  if (added > Duration()) {
+    context_.refused_for = context_.refused_for + added;
+    lags_until_ = context_.after(kRenewWithin);
+    for (const GroupId group : context_.node.hosted()->running()) {
+      const std::shared_ptr<Part> part = context_.parts->find(group);
+      if (part != nullptr && part->state().has_expiry()) context_.lagging.insert(group);
+    }
+  } else if (context_.world.clock.now() >= lags_until_) {
+    context_.refused_for = {};
+    context_.lagging.clear();
+  }
+}
+
 void ClockWatch::look_for_jump() {
   const Duration now{context_.world.clock.wall().ns - context_.world.clock.now().ns};
   const Duration jump = now - std::exchange(wall_minus_monotonic_, now).value_or(now);
   if (std::abs(jump.ns) <= kJumpMin.ns) return;
   context_.warn("has a clock that has jumped " + std::to_string(std::abs(jump.ns) / seconds(1).ns) +
-                (jump.ns > 0 ? " s ahead" : " s back"));
-  begin_round();
-  holds_requests_ = open_ > 0;
-  sampled_.notify();
+                (jump.ns > 0 ? " s ahead" : " s back") + "; times to live ignore that");
 }
 
 void ClockWatch::begin_round() {
@@ -98,8 +116,20 @@ void ClockWatch::take_sample(Yield& yield, const mkv::Replica& member, std::uint
     context_.other_clocks[NodeId(member.node())] = {reply.time(), now};
   if (--open_ > 0) return;
   report_disagreement();
-  holds_requests_ = false;
-  sampled_.notify();
+  adopt_agreed_time();
+}
+
+// Otherwise a wrong time would reach a majority when the nodes restart one after the other.
+void ClockWatch::adopt_agreed_time() {
+  const Instant now = context_.world.clock.now();
+  const std::uint64_t agreed = context_.time_of_day();
+  const auto agrees = [&](const auto& one) {
+    const std::uint64_t time = one.second.time + (now - one.second.taken).ns / microseconds(1).ns;
+    return !disagree(time, agreed);
+  };
+  const auto count = static_cast<std::size_t>(std::ranges::count_if(context_.other_clocks, agrees));
+  if (2 * count > members_ && disagree(context_.own_time(), agreed))
+    context_.time_at_zero = microseconds(static_cast<std::int64_t>(agreed)) - (now - Instant());
 }
 
 bool ClockWatch::knows_majority() const {
@@ -107,9 +137,10 @@ bool ClockWatch::knows_majority() const {
 }
 
 void ClockWatch::report_disagreement() {
-  const std::uint64_t own = context_.own_time();
+  const std::uint64_t own =
+      std::max<std::int64_t>(0, context_.world.clock.wall().ns / microseconds(1).ns);
   const std::uint64_t agreed = context_.time_of_day();
-  const bool disagrees = std::max(own, agreed) - std::min(own, agreed) > pipeline::kClockTolerance;
+  const bool disagrees = disagree(own, agreed);
   if (std::exchange(disagrees_, disagrees) == disagrees) return;
   if (!disagrees) return context_.inform("has a clock that agrees with the other nodes again");
   context_.world.trace.reached(kOutvoted);

@@ -36,7 +36,7 @@ bool Context::pause(Yield& yield, Duration time, Instant deadline) const {
 }
 
 std::uint64_t Context::own_time() const {
-  return std::max<std::int64_t>(0, world.clock.wall().ns / microseconds(1).ns);
+  return std::max<std::int64_t>(0, (world.clock.now() + time_at_zero).ns / microseconds(1).ns);
 }
 
 std::uint64_t Context::time_of_day() const {
@@ -45,6 +45,19 @@ std::uint64_t Context::time_of_day() const {
   for (const auto& [id, sample] : other_clocks)
     others.push_back(sample.time + (world.clock.now() - sample.taken).ns / microseconds(1).ns);
   return pipeline::agreed_time(own_time(), std::move(others));
+}
+
+std::uint64_t Context::time_of(GroupId group) const {
+  const std::shared_ptr<Part> part = lagging.contains(group) ? parts->find(group) : nullptr;
+  if (part == nullptr) return time_of_day();
+  return pipeline::time_after_refusal(part->state(), time_of_day(),
+                                      refused_for.ns / microseconds(1).ns);
+}
+
+void Context::set_time(GroupId group, mkv::Command& command) const {
+  const std::uint64_t now = time_of_day();
+  command.set_time(time_of(group));
+  if (command.time() < now) pipeline::add_to_ttls(command, now - command.time());
 }
 
 void Context::inform(std::string text) const {

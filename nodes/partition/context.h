@@ -37,15 +37,24 @@ struct Context {
   std::map<std::uint32_t, std::string> other_zones = {};  // by node
   std::set<std::uint32_t> given_up = {};         // members whose disks an operator has given up
   std::optional<std::set<GroupId>> behind = {};  // replicas that have not caught up since the start
+  // ClockWatch sets these three. The first is the time of day at which the monotonic clock was
+  // zero.
+  Duration time_at_zero = {world.clock.wall().ns - world.clock.now().ns};
+  Duration refused_for = {};       // the node has lately refused its clients for so long
+  std::set<GroupId> lagging = {};  // partitions that had keys with a TTL then
 
   // This node's copy, which may lag.
   const placement::Registry& registry() const;
   Instant after(Duration time) const { return world.clock.now() + time; }
   // False if no time would be left after it.
   bool pause(Yield& yield, Duration time, Instant deadline = Instant::never()) const;
-  // Microseconds since 1970, by this node's clock, and by what most clocks agree on.
+  // Microseconds since 1970, by this node, and by what most nodes agree on. A node reads the time
+  // of day at its start, and continues by its monotonic clock, so that no jump ends a key.
   std::uint64_t own_time() const;
   std::uint64_t time_of_day() const;
+  // The time by which the keys of a partition expire.
+  std::uint64_t time_of(GroupId group) const;
+  void set_time(GroupId group, mkv::Command& command) const;
   // All members know what command.proto marks with "protocol 2".
   bool has_protocol_2() const { return node.group(kRegistryGroup)->protocol() >= 2; }
   void inform(std::string text) const;

@@ -155,7 +155,7 @@ mkv::Reply Reads::read(Yield& yield, GroupId group, const mkv::Call& call, Insta
   if (!may_answer) return make_reply(mkv::Reply::ELSEWHERE);
   const Writer::Place place(writer_, group);
   if (auto full = place.refusal()) return *full;
-  const std::uint64_t now = context_.time_of_day();
+  const std::uint64_t now = context_.time_of(group);
   for (bool has_written = false;; has_written = true) {
     auto at = settle(yield, group, deadline,
                      [&](const mkv::Ledger& ledger) { return meets_lock(ledger, call); });

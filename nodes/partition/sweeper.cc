@@ -40,7 +40,7 @@ void Sweeper::visit(Yield& yield, GroupId group) {
   Pass& last = passes_.try_emplace(group, Pass{.next = context_.world.clock.now()}).first->second;
   if (context_.world.clock.now() < last.next && !context_.node.is_full()) return;
   if (context_.parts->leads(group) && placement::is_serving(part->shape()) &&
-      last.first_expiry <= pipeline::time_in(part->state(), context_.time_of_day())) {
+      last.first_expiry <= pipeline::time_in(part->state(), context_.time_of(group))) {
     mkv::Call empty_write;
     empty_write.set_group(group.value);
     router_.try_here(yield, empty_write, context_.after(context_.options.patience));

@@ -76,6 +76,7 @@ void LeaseKeeper::run(Yield& yield) {
 
 // Call it after each suspension. False: this member does not lead, or still loads its state.
 bool LeaseKeeper::follow_log() {
+  live_.leases.set_stopped(deadlines_.stopped());
   // The guard admits no keep-alive during the replay of the log, so that time must not count.
   const Term term = executor_.leads() && group_.has_replayed() ? executor_.term() : Term();
   // Deadlines hold for one term. Between two terms of this member, another leader may have renewed

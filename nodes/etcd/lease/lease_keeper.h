@@ -10,6 +10,7 @@
 #include "nodes/etcd/state/live_state.h"
 #include "nodes/replica/group.h"
 #include "nodes/service/lease/leases.h"
+#include "nodes/service/raft_front/deadline_clock.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::etcd {
@@ -46,6 +47,7 @@ class LeaseKeeper {
   LiveState& live_;
   Executor& executor_;
   const Duration checkpoint_interval_;
+  service::DeadlineClock deadlines_{world_.clock, group_, service::DeadlineClock::Needs::kAnswer};
   Unapplied unapplied_;
   std::multiset<Instant> waiting_since_;  // of the calls of ask()
 };

@@ -7,6 +7,7 @@ namespace {
 
 // Two leaders that both agree with the median differ by at most this.
 constexpr std::uint64_t kLeadersApart = 2 * kClockTolerance;
+constexpr std::uint64_t kTimestampsOfSecond = 1'000'000;
 
 }  // namespace
 
@@ -17,6 +18,20 @@ std::uint64_t agreed_time(std::uint64_t own, std::vector<std::uint64_t> others) 
   std::sort(others.begin(), others.end());
   const std::uint64_t median = others[(others.size() - 1) / 2];
   return std::max(own, median) - std::min(own, median) > kClockTolerance ? median : own;
+}
+
+std::uint64_t time_after_refusal(const mkv::GroupState& state, std::uint64_t time,
+                                 std::uint64_t refused) {
+  const bool lags = state.timestamp() + refused < time + kTimestampsOfSecond;
+  return lags ? time - std::min(time, refused) : time;
+}
+
+void add_to_ttls(mkv::Command& command, std::uint64_t lag) {
+  const auto whole_seconds =
+      static_cast<std::uint32_t>((lag + kTimestampsOfSecond - 1) / kTimestampsOfSecond);
+  for (mkv::Operation& one : *command.mutable_operations()) {
+    if (one.ttl_seconds() > 0) one.set_ttl_seconds(one.ttl_seconds() + whole_seconds);
+  }
 }
 
 bool is_stalled(const mkv::GroupState& state, std::uint64_t time) {

@@ -18,12 +18,13 @@ Duration in_whole_seconds(Duration span) {
 }
 
 Instant after(Instant start, Duration span) {
-  return span >= Instant::never() - start ? Instant::never() : start + span;
+  return start >= Instant::never() - span ? Instant::never() : start + span;
 }
 
 }  // namespace
 
 void Leases::granted(Instant now, LeaseId id, Duration ttl) {
+  now = counted(now);
   const auto [at, is_new] = leases_.try_emplace(id, Lease{ttl, now, now, now});
   if (!is_new) return;
   queue(id, at->second, after(now, ttl));
@@ -46,7 +47,8 @@ void Leases::recorded(Instant now, const Checkpoint& checkpoint) {
   lease.checkpoint = checkpoint.left;
   if (lease.checkpoint == Duration() || lease.fixed_in == period_) return;
   // The deadline may now be earlier than the place in the queue.
-  if (queue_.erase({lease.queued_at, id}) != 0) queue(id, lease, std::min(lease.queued_at, now));
+  if (queue_.erase({lease.queued_at, id}) != 0)
+    queue(id, lease, std::min(lease.queued_at, counted(now)));
 }
 
 bool Leases::has_checkpoint(LeaseId id) const {
@@ -57,7 +59,7 @@ bool Leases::has_checkpoint(LeaseId id) const {
 void Leases::lead(Instant now, Term term) {
   follow();
   leading_ = term;
-  leading_since_ = now;
+  leading_since_ = counted(now);
 }
 
 void Leases::follow() {
@@ -73,21 +75,22 @@ Standing Leases::look_up(Instant now, Term confirmed, LeaseId id) const {
   if (found == leases_.end()) return {Standing::Kind::kAbsent};
   if (revoking_.contains(id)) return {Standing::Kind::kEnding};
   const Lease& lease = found->second;
-  return {Standing::Kind::kAlive, lease.ttl, std::max(deadline(lease) - now, Duration())};
+  return {Standing::Kind::kAlive, lease.ttl, std::max(deadline(lease) - counted(now), Duration())};
 }
 
 Standing Leases::keep_alive(Instant now, Term confirmed, LeaseId id) {
   Standing standing = look_up(now, confirmed, id);
   if (standing.kind != Standing::Kind::kAlive) return standing;
   Lease& lease = leases_.at(id);
-  lease.renewed_at = now;
-  fix_deadline(lease, after(now, lease.ttl));
+  lease.renewed_at = counted(now);
+  fix_deadline(lease, after(lease.renewed_at, lease.ttl));
   standing.left = standing.ttl;
   return standing;
 }
 
 std::optional<Revocation> Leases::revoke_expired(Instant now) {
   if (!leading_ || !revoking_.empty()) return std::nullopt;
+  now = counted(now);
   Revocation revocation{leading_, {}};
   for (std::size_t examined = 0; examined < kExaminedMax; ++examined) {
     if (queue_.empty() || queue_.begin()->first > now) break;
@@ -107,16 +110,18 @@ std::optional<Revocation> Leases::revoke_expired(Instant now) {
 }
 
 void Leases::revocation_ended(Instant now) {
+  now = counted(now);
   for (const LeaseId id : revoking_) queue(id, leases_.at(id), after(now, kRetryAfter));
   revoking_.clear();
 }
 
 Instant Leases::next_deadline() const {
   const bool waits = !leading_ || !revoking_.empty() || queue_.empty();
-  return waits ? Instant::never() : queue_.begin()->first;
+  return waits ? Instant::never() : after(queue_.begin()->first, stopped_);
 }
 
 std::optional<std::vector<Checkpoint>> Leases::take_checkpoints(Instant now, Duration interval) {
+  now = counted(now);
   const auto is_due = [&] { return !to_record_.empty() && to_record_.begin()->first <= now; };
   if (!leading_ || !is_due()) return std::nullopt;
   std::vector<Checkpoint> checkpoints;

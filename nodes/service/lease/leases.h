@@ -72,7 +72,7 @@ class Leases {
   // The log has recorded a checkpoint, or this member has found it in its state.
   void recorded(Instant now, const Checkpoint& checkpoint);
   bool has_checkpoint(LeaseId lease) const;
-  // By what this member knows. A lease that has ended has the earliest time.
+  // These two only order leases, by what this member knows. One that has ended comes first.
   Instant end_of(LeaseId lease) const;
   // Of its grant or its last keep-alive, as far as this member knows.
   Instant renewal_of(LeaseId lease) const;
@@ -85,6 +85,9 @@ class Leases {
   void lead(Instant now, Term term);
   void follow();
   Term leading() const { return leading_; }  // zero: it does not lead
+  // For so long in all, the store has refused keep-alives. That time counts for no lease.
+  // REQUIRES: it does not fall.
+  void set_stopped(Duration time) { stopped_ = time; }
 
   // Gives a lease its full time again. `confirmed` is the term in which this member was confirmed
   // as the leader by a majority after the request had arrived, because a deposed leader
@@ -118,6 +121,8 @@ class Leases {
     Duration time_for_new_leader() const { return checkpoint == Duration() ? ttl : checkpoint; }
   };
 
+  // All times of this class are such ones, except in its interface.
+  Instant counted(Instant now) const { return now - stopped_; }
   Instant deadline(const Lease& lease) const;
   void fix_deadline(Lease& lease, Instant at) const;
   void queue(LeaseId id, Lease& lease, Instant at);
@@ -131,6 +136,7 @@ class Leases {
   std::uint64_t period_ = 1;                         // counts the changes of the role
   Term leading_;
   Instant leading_since_;
+  Duration stopped_ = {};
 };
 
 }  // namespace plumbline::lease

@@ -98,8 +98,23 @@ void Audit::observe(NodeId node) {
   while (core.base().index.value <= model_.last() && model_.last() < core.commit().value)
     commit(core.entry(LogIndex(model_.last() + 1)));
   const Index applied = group.applied().value;
+  if (core.role() == raft::Role::kLeader) {
+    note_stall(node, applied, core.last_index().value > applied);
+  } else {
+    advances_.erase(node);
+  }
   if (std::exchange(checked_[node], applied) != applied && applied <= model_.last())
     check_summary(node, applied, member.summary());
+}
+
+// By the manual, TTLs stand still when the leader has applied no waiting write for a second. Its
+// clock may be fast, and it looks only now and then.
+void Audit::note_stall(NodeId node, Index applied, bool waits) {
+  const TrueTime now = simulation_.now();
+  Advance& last = advances_.try_emplace(node, Advance{now, applied}).first->second;
+  const Duration still = now - last.at + milliseconds(200);
+  if (still + drift_over(still) > seconds(1)) stalled_at_ = now;
+  if (!waits || applied != last.applied) last = {now, applied};
 }
 
 void Audit::commit(const raft::Entry& logged) {
@@ -179,9 +194,12 @@ Index Audit::committed_at(TrueTime time) const {
 }
 
 Duration Audit::expired_at(TrueTime time) const {
-  if (may_lack_space(time)) return {};
   const Index index = committed_at(time);
   const Entry& last = entries_[index];
+  // The clock stands while the store takes no writes, and until the leader has noticed their
+  // return.
+  const TrueTime shortly_before = last.committed - seconds(1);
+  if (may_lack_space(shortly_before) || stalled_at_ >= shortly_before) return {};
   const bool runs_on =
       last.clock_runs && last.term == terms_.rbegin()->first && last.term == entries_.back().term;
   const Duration since = time - last.committed;

@@ -100,6 +100,13 @@ class Audit {
     std::optional<Duration> first_clock = {};
   };
 
+  // Of a leader: when it last had applied an entry, or had none to apply.
+  struct Advance {
+    TrueTime at;
+    Index applied = 0;
+  };
+
+  void note_stall(NodeId node, Index applied, bool waits);
   void commit(const raft::Entry& logged);
   void check_clock(const namespaces::Command& command, Entry& entry);
   void check_summary(NodeId node, Index applied, const namespaces::Summary& summary);
@@ -114,6 +121,8 @@ class Audit {
   std::deque<Entry> entries_;
   std::map<Term, Leadership> terms_;
   std::map<NodeId, Index> checked_;
+  std::map<NodeId, Advance> advances_;
+  std::optional<TrueTime> stalled_at_;    // when a leader's log was last seen to stand still
   std::map<std::uint64_t, int> permits_;  // by fingerprint
 };
 

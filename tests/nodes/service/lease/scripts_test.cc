@@ -36,6 +36,7 @@ std::string text_of(const std::optional<Revocation>& revocation) {
 //   ended 1
 //   lead 3             in term 3
 //   follow
+//   stopped 20         the store has refused keep-alives for 20 s in all
 //   keep 1 3           after this member was confirmed as the leader of term 3
 //   look 1 3           the same without an effect
 //   expire             what to revoke now
@@ -68,6 +69,8 @@ class Script {
       leases_.lead(now_, Term(static_cast<std::uint64_t>(a)));
     } else if (verb == "follow") {
       leases_.follow();
+    } else if (verb == "stopped") {
+      leases_.set_stopped(seconds(a));
     } else if (verb == "revoked") {
       leases_.revocation_ended(now_);
     } else {

@@ -127,6 +127,7 @@ constexpr Property kProperties[] = {
     {"keeps-quorum", "", "a store that has accepted the removal of a node still takes writes"},
     {"keeps-address", "", "no clone takes the place of a member that runs"},
     {"undisturbed", "", "no node from outside stops a healthy cluster, or mixes with it"},
+    {"others-are-served", "", "slow readers keep neither memory nor disk space from other clients"},
     {"full-recovers", "", "a full store accepts what frees its space, and then takes writes again"},
     {"own-check", "", "the function check of a server's script prints no finding"},
     {"crash-consistency", "", "the check of plumbline crash passes after each loss of power"},

@@ -3,16 +3,21 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "scenarios/procedures/advisee.h"
+#include "scenarios/procedures/deadlines.h"
 #include "scenarios/procedures/full_disks.h"
+#include "scenarios/procedures/slow_clients.h"
 #include "scenarios/run/sim_cluster.h"
 
 namespace plumbline::procedures {
 namespace {
 
 constexpr const char* kWorkload = "procedures";
+constexpr const char* kSlowClientsWorkload = "slow-clients";
+constexpr const char* kDeadlinesWorkload = "deadlines";
 // For five members, a clone and a discovery.
 constexpr std::size_t kMachinesMin = 7;
 constexpr Duration kWatchEvery = milliseconds(250);
@@ -86,6 +91,10 @@ class Client final : public Node {
 
   void operate(Yield& yield, Console& console) {
     console.site.uses_init = context_.random.below(Key("procedures.uses_init"), 2) == 0;
+    if (context_.slot.spec.kind == kSlowClientsWorkload)
+      return serve_beside_slow_clients(yield, context_, console, kept_);
+    if (context_.slot.spec.kind == kDeadlinesWorkload)
+      return renew_through_incidents(yield, context_, console);
     if (context_.scenario.disk.capacity_kib.low != 0)
       return operate_full_disks(yield, context_, console);
     const Draw any = std::bind_front(&Client::draw, this);
@@ -140,6 +149,7 @@ class Client final : public Node {
   }
 
   scenarios::ClientContext context_;
+  std::shared_ptr<void> kept_;  // for tasks that outlast the operator's
   std::int64_t operation_ = 0;
   std::uint64_t draws_ = 0;
 };
@@ -147,15 +157,31 @@ class Client final : public Node {
 }  // namespace
 
 scenarios::System with_procedures(scenarios::System store) {
+  const auto make_client = [](const scenarios::ClientContext& context) {
+    return std::make_unique<Client>(context);
+  };
   store.workloads.push_back(
       {kWorkload,
        "in the simulator: the first client carries out procedures of the manual with errors, and "
        "then follows the advice; the others write and read. Needs 7 nodes and spares",
-       [](const scenarios::ClientContext& context) { return std::make_unique<Client>(context); }});
+       make_client});
+  store.workloads.push_back(
+      {kSlowClientsWorkload,
+       "in the simulator: reads and frees a full disk while others read backups and long responses "
+       "slowly. Needs 7 nodes and spares, `disk.capacity_kib` and `value_bytes`",
+       make_client});
+  if (store.name != "map" && store.name != "ring") {
+    store.workloads.push_back(
+        {kDeadlinesWorkload,
+         "in the simulator: renews a key with a TTL through one restore, outage or jump of clocks "
+         "for each operation. Needs 7 nodes and spares",
+         make_client});
+  }
   store.make_cluster = [usual = store.make_cluster](
                            const scenarios::System& system, const scenarios::Scenario& scenario,
                            sim::Options options) -> std::unique_ptr<scenarios::SimCluster> {
-    if (scenario.workloads.size() != 1 || scenario.workloads.front().kind != kWorkload)
+    const std::string kind = scenario.workloads.size() == 1 ? scenario.workloads.front().kind : "";
+    if (kind != kWorkload && kind != kSlowClientsWorkload && kind != kDeadlinesWorkload)
       return usual(system, scenario, std::move(options));
     return std::make_unique<OperatedCluster>(system, scenario, std::move(options));
   };

@@ -44,7 +44,8 @@ Names scenario_files() {
   for (const auto& entry : std::filesystem::recursive_directory_iterator(kSuites)) {
     const std::string file = entry.path().lexically_relative(kSuites).string();
     if (file.ends_with(".json") && !file.starts_with("control/") && !file.starts_with("real/") &&
-        !file.starts_with("procedures/") && !file.starts_with("full-disks/"))
+        !file.starts_with("procedures/") && !file.starts_with("full-disks/") &&
+        !file.starts_with("waits/"))
       files.insert(file);
   }
   return files;

@@ -22,8 +22,7 @@ std::uint64_t agreed_time(std::uint64_t own, std::vector<std::uint64_t> others) 
 
 std::uint64_t time_after_refusal(const mkv::GroupState& state, std::uint64_t time,
                                  std::uint64_t refused) {
-  const bool lags = state.timestamp() + refused < time + kTimestampsOfSecond;
-  return lags ? time - std::min(time, refused) : time;
+  return std::clamp(state.timestamp(), time - std::min(time, refused), time);
 }
 
 void add_to_ttls(mkv::Command& command, std::uint64_t lag) {

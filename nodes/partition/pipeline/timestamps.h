@@ -17,8 +17,8 @@ inline constexpr std::uint64_t kClockTolerance = 5'000'000;
 std::uint64_t agreed_time(std::uint64_t own, std::vector<std::uint64_t> others);
 
 // The time for a partition whose node has refused its clients for `refused` until a moment ago.
-// It lags by that much, so that they can renew their keys. A partition that has reached `time`
-// already has nothing to gain, and does not lag.
+// It lags by that much, so that they can renew their keys. It stands at the partition's timestamp
+// if that is later, as after the restore of a backup whose leader had a faster clock.
 std::uint64_t time_after_refusal(const mkv::GroupState& state, std::uint64_t time,
                                  std::uint64_t refused);
 // Adds the lag of its time to the command's TTLs. Otherwise they would end early when the lag ends.

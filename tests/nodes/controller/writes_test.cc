@@ -268,7 +268,7 @@ TEST_F(ControllerWrites, DropNoHistoryForOneFullFollower) {
 }
 
 // R-plum-55
-TEST_F(ControllerWrites, ExpireOnlyWhenAFullDiskHasSpaceAgain) {
+TEST_F(ControllerWrites, KeepTheirTimeWhileAFullDiskRefusesTheirRenewal) {
   put("a/k", "1", {{"ttl", 60}});
   const TrueTime written = simulation().now();
   for (const NodeId node : cluster_->nodes) simulation().set_disk_faults(node, {.full = true});
@@ -279,7 +279,9 @@ TEST_F(ControllerWrites, ExpireOnlyWhenAFullDiskHasSpaceAgain) {
   EXPECT_EQ(value("a/k"), "1");
   EXPECT_EQ(open("/v1/stream?namespace=a")->status, 200);
   for (const NodeId node : cluster_->nodes) simulation().set_disk_faults(node, {});
-  pass(seconds(2));
+  pass(seconds(50));
+  EXPECT_EQ(value("a/k"), "1");
+  pass(seconds(15));
   EXPECT_EQ(value("a/k"), "404");
 }
 

@@ -104,7 +104,7 @@ mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Inst
   marks::may_stall(yield, "partition.write_staged");
   command.set_version(pipeline::kCommandVersion);
   command.set_staged_for(shape.version());
-  command.set_time(context_.time_of_day());
+  context_.set_time(group, command);
   command.set_follows_clock(context_.has_protocol_2());
   replica::Reply ended =
       replica::wait_for(yield, context_.world, deadline, [&](replica::Done done) {

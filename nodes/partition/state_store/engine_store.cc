@@ -73,6 +73,26 @@ class EngineView final : public View {
   std::unique_ptr<storage::Snapshot> disk_;
 };
 
+// Tables that are rewritten beside a view keep its rows. So after a long view, such as that of a
+// backup, they need another pass.
+struct Rewrites {
+  std::uint64_t tables = 0;
+  bool have_kept_rows = false;
+};
+
+struct TimedView {
+  ~TimedView() {
+    if (rewrites->tables != tables_before && clock.now() > made + seconds(1))
+      rewrites->have_kept_rows = true;
+  }
+
+  std::shared_ptr<View> view;
+  const Clock& clock;
+  std::shared_ptr<Rewrites> rewrites;
+  std::uint64_t tables_before = rewrites->tables;
+  Instant made = clock.now();
+};
+
 class EngineStore final : public StateStore {
  public:
   EngineStore(World& world, const storage::EngineOptions& options)
@@ -91,7 +111,11 @@ class EngineStore final : public StateStore {
     return {};
   }
 
-  std::shared_ptr<View> view() override { return view_of(world_, *engine_); }
+  std::shared_ptr<View> view() override {
+    const std::shared_ptr<TimedView> timed(
+        new TimedView{view_of(world_, *engine_), world_.clock, rewrites_});
+    return {timed, timed->view.get()};
+  }
   Status commit(Yield& yield, const Writes& writes) override {
     const auto erases = [](const auto& write) { return !write.second; };
     has_erased_ = has_erased_ || std::any_of(writes.begin(), writes.end(), erases);
@@ -105,6 +129,7 @@ class EngineStore final : public StateStore {
   std::uint64_t bytes() const override { return engine_ ? engine_->bytes() : 0; }
 
   void free_space(const std::function<bool()>& is_wanted) override {
+    if (std::exchange(rewrites_->have_kept_rows, false)) has_erased_ = true;
     if (!is_wanted() || std::exchange(is_rewriting_, true)) return;
     world_.tasks.spawn("rewrite tables", [this, is_wanted](Yield& yield) {
       while ((rewrite_from_ || has_erased_) && is_wanted()) {
@@ -122,6 +147,7 @@ class EngineStore final : public StateStore {
     if (!check_space(yield, world_.disk, options_.flush_bytes)) return false;
     if (!rewrite_from_) has_erased_ = false;
     const Bytes from = rewrite_from_.value_or(Bytes());
+    ++rewrites_->tables;
     const auto next = engine_->rewrite_tables(yield, from);
     rewrite_from_ = next ? *next : from;
     return next.ok();
@@ -132,6 +158,7 @@ class EngineStore final : public StateStore {
   std::unique_ptr<storage::Engine> engine_;
   bool has_erased_ = true;  // since the last pass over the tables began
   bool is_rewriting_ = false;
+  const std::shared_ptr<Rewrites> rewrites_ = std::make_shared<Rewrites>();
   std::optional<Bytes> rewrite_from_;
 };
 

@@ -15,4 +15,4 @@ target_compile_options(released_manual PRIVATE -O0)
 plumbline_test(released_manual manual.cc $<TARGET_FILE:released_manual>)
 
 plumbline_script(interface BUILD)
-plumbline_script(data PROGRAMS CASES Second Third Fourth Fifth)
+plumbline_script(data PROGRAMS CASES Second Third Fourth Fifth Sixth)

@@ -145,5 +145,32 @@ class Fifth(Third):
     commit = "d93b3e23"
 
 
+class Sixth(Third):
+    commit = "d2b3112e"
+
+    def test_an_unpacked_snapshot_replaces_the_state_without_a_leader(self):
+        """The former state has the first values. The snapshot lacks only the last changes."""
+        for kind in ("mvcc", "controller", "partition"):
+            name = f"{kind}-unpacked-{self.commit}"
+            with self.subTest(kind), unpacked(name, Nodes, kind) as nodes:
+                self.assertRegex(nodes.plumbd("inspect", "n3", text=True).stdout, "damage: +none")
+                nodes.plumbd("recover", "n3", "--accept-loss").check_returncode()
+                nodes.use_servers(3)
+                nodes.launch(3)
+                for key in KEYS[4:]:
+                    self.assertRegex(insist(nodes.ctl, "get", key).stdout, b"^(sixth|seventh) ")
+
+    def test_a_node_that_died_amid_a_repair_becomes_whole(self):
+        for kind, repair in (("mvcc", "unpacked"), ("controller", "unpacked"),
+                             ("partition", "unpacked"), ("map", "given-up")):
+            name = f"{kind}-{repair}-{self.commit}"
+            with self.subTest(kind), unpacked(name, Nodes, kind) as nodes:
+                nodes.launch()
+                until(nodes.replicas)
+                nodes.kill(1)
+                nodes.fill("new")
+                self.check_values(nodes, "values.json")
+
+
 if __name__ == "__main__":
     main("programs")

@@ -8,7 +8,7 @@ import shutil
 from support import installed
 
 HERE = pathlib.Path(__file__).resolve().parent
-COMMITS = ("1ec4098", "ce5c361", "3476e84", "d93b3e23")
+COMMITS = ("1ec4098", "ce5c361", "3476e84", "d93b3e23", "d2b3112e")
 # These need a source file of their own, because checker/subject.h also defines checker::Subject.
 APART = {"checker/explain/glossary.h", "checker/explain/glossary_entries.h"}
 

@@ -1,6 +1,8 @@
 #include <algorithm>
+#include <cstdio>
 #include <cstdlib>
 #include <sstream>
+#include <utility>
 
 #include "nodes/base/parse_number.h"
 #include "nodes/base/typed_text.h"
@@ -17,6 +19,7 @@ namespace {
 constexpr const char* kVariable = "PLUMBCTL_SERVERS";
 // Those of `./dev cluster`.
 constexpr const char* kDefaultServers = "127.0.0.1:8001,127.0.0.1:8002,127.0.0.1:8003";
+constexpr Duration kVersionWait = seconds(1);
 
 struct Servers {
   std::vector<Address> addresses;
@@ -42,25 +45,58 @@ Result<Servers> parse_servers(const std::string& text, const std::string& source
   return Error{Errc::kInvalid, source + ": no server; write HOST:PORT,..."};
 }
 
-// Earlier releases looked only for `./dev cluster` and a controller, so these two come first.
-Servers default_servers(bool has_namespace) {
+Servers default_servers() {
   Servers servers = *parse_servers(kDefaultServers, "default");
-  auto& choices = servers.choices = {servers.addresses};
+  servers.choices = {servers.addresses};
   for (const StoreKind& kind : store_kinds()) {
     if (kind.default_servers == nullptr) continue;
     const std::vector<Address> own = parse_servers(kind.default_servers, "default")->addresses;
     servers.addresses.insert(servers.addresses.end(), own.begin(), own.end());
-    choices.insert(kind.has_namespaces ? choices.begin() + (has_namespace ? 0 : 1) : choices.end(),
-                   own);
+    servers.choices.push_back(own);
   }
   return servers;
+}
+
+// Another program may have a default port, and only a controller has namespaces.
+bool may_be_meant(Session& session, const Address& server, bool has_namespace) {
+  const http1::Reply reply = session.call_each({server}, {"GET", "/version"}, kVersionWait).front();
+  // A store that is silent or has TLS does not show its kind.
+  if (reply.status == 0) return true;
+  const StoreKind* const kind = kind_in_version(reply);
+  return kind != nullptr && (!has_namespace || kind->has_namespaces);
+}
+
+// The user has named no server, and a command must not change another store than the user means.
+Status choose_store(Session& session, std::vector<std::vector<Address>> choices,
+                    bool has_namespace) {
+  std::vector<std::pair<Address, std::vector<Address>>> found;
+  for (std::vector<Address>& list : choices) {
+    if (const auto first = session.first_that_accepts(list))
+      found.emplace_back(*first, std::move(list));
+  }
+  if (found.size() > 1) {
+    auto meant = found;
+    std::erase_if(
+        meant, [&](const auto& one) { return !may_be_meant(session, one.first, has_namespace); });
+    if (!meant.empty()) found = std::move(meant);
+  }
+  if (found.empty()) return {};
+  std::string names;
+  for (const auto& [first, list] : found) names += (names.empty() ? "" : " and ") + text_of(first);
+  if (found.size() > 1) {
+    return Error{Errc::kInvalid, "several stores may run on this machine, at " + names +
+                                     "; name one with --servers or " + kVariable};
+  }
+  std::fprintf(stderr, "plumbctl: uses the store at %s\n", names.c_str());
+  session.use_servers(std::move(found.front().second));
+  return {};
 }
 
 Result<Servers> servers_of(const CommonFlags& flags) {
   if (!flags.servers.empty()) return parse_servers(flags.servers, "--servers");
   const char* const variable = std::getenv(kVariable);
   if (variable != nullptr) return parse_servers(variable, kVariable);
-  return default_servers(flags.space.has_value());
+  return default_servers();
 }
 
 // With CLI11's variables, that of a command would override a flag before the command.
@@ -146,8 +182,10 @@ Report with_session(const CommonFlags& flags, UniqueFunction<Report(Session&)> c
   Session session(std::move(servers->addresses),
                   microseconds(static_cast<std::int64_t>(flags.timeout_seconds * 1e6)),
                   !servers->scheme.empty(), std::move(*ciphers));
+  // The token is for the chosen store alone.
+  const Status chosen = choose_store(session, servers->choices, flags.space.has_value());
+  if (!chosen) return {Outcome::kUsage, chosen.error().detail};
   session.set_token(std::move(*token));
-  session.choose_servers(servers->choices);
   Report report = reported([&] {
     if (!name.empty()) sign_in(session, *user);
     return command(session);

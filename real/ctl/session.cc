@@ -200,15 +200,12 @@ std::vector<http1::Reply> Session::call_each(const std::vector<Address>& servers
   return replies;
 }
 
-// They are on loopback, so each connection is accepted or refused at once.
-void Session::choose_servers(const std::vector<std::vector<Address>>& lists) {
-  run([&](Yield& yield) {
-    const auto accepts = [&](const Address& server) {
+std::optional<Address> Session::first_that_accepts(const std::vector<Address>& servers) {
+  return call([&](Yield& yield) {
+    const auto found = std::ranges::find_if(servers, [&](const Address& server) {
       return world_->world().streams.connect(yield, server).ok();
-    };
-    const auto found = std::ranges::find_if(
-        lists, [&](const auto& list) { return std::ranges::any_of(list, accepts); });
-    if (found != lists.end()) servers_ = *found;
+    });
+    return found == servers.end() ? std::nullopt : std::optional(*found);
   });
 }
 

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "network/http1/client.h"
@@ -60,9 +62,9 @@ class Session {
   std::vector<http1::Reply> call_each(const std::vector<Address>& servers, http1::Request request,
                                       Duration patience);
   void add_token(http1::Request& request) const;
-  // Keeps the first of these lists in which a server accepts a connection. If none does, the
-  // servers stay as they are.
-  void choose_servers(const std::vector<std::vector<Address>>& lists);
+  // Of servers on loopback, where each connection is accepted or refused at once.
+  std::optional<Address> first_that_accepts(const std::vector<Address>& servers);
+  void use_servers(std::vector<Address> servers) { servers_ = std::move(servers); }
 
   // Asks the servers of the list only by HTTP, which also passes a proxy.
   std::vector<ServerStatus> ask_versions(Yield& yield, Duration patience);

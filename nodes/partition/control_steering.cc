@@ -16,6 +16,23 @@ bool is_draining(const Context& context, std::uint32_t node) {
          context.registry().is_draining(members.at(NodeId(node)).member());
 }
 
+// A replica that is lost already is no copy.
+std::optional<std::string> problem_of_copies(std::vector<const mkv::Placement*> groups,
+                                             std::uint32_t node, const placement::Members& members,
+                                             const placement::Load& load) {
+  const auto copies = [&](const placement::Replicas& all) {
+    return all.size() - members.count_lost(all);
+  };
+  std::erase_if(groups, [&](const mkv::Placement* one) {
+    const int left = copies(placement::plan_drain(*one, node, members, load).replicas());
+    return left == 0 || left >= copies(one->replicas());
+  });
+  if (groups.empty()) return std::nullopt;
+  return "no other node can take a copy of " + placement::names_of(groups) +
+         "; add a node, or give up these copies with `plumbctl partition drain " +
+         std::to_string(node) + " --accept-loss`";
+}
+
 }  // namespace
 
 using http2::GrpcCode;
@@ -34,7 +51,12 @@ Service::Answer ControlSteering::drain(Yield& yield, mkv::DrainRequest& request,
     const mkv::Placement& next = *groups.front();
     if (next.shape().id() == 0 && !context_.has_protocol_2()) return needs_upgrade();
     const placement::Members members = context_.committed_members();
-    mkv::Job job = placement::plan_drain(next, request.node(), members, jobs_.load_without(silent));
+    const placement::Load load = jobs_.load_without(silent);
+    if (!request.accept_loss()) {
+      if (auto problem = problem_of_copies(groups, request.node(), members, load))
+        return Service::invalid(*problem);
+    }
+    mkv::Job job = placement::plan_drain(next, request.node(), members, load);
     if (members.count_lost(job.replicas()) == job.replicas_size())
       return Service::invalid("no other node can take " + placement::name_of(next.shape()) +
                               "; add one with `plumbctl members add`, and wait until it votes");

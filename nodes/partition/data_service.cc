@@ -132,10 +132,7 @@ class DataService final : public Service {
   // While the store is being created, the answer has no partitions.
   Answer find_partitions(const mkv::GetRequest& request) {
     mkv::Partitions found;
-    const auto& jobs = context_.registry().state().jobs();
-    if (context_.registry().placements().empty() ||
-        (!jobs.empty() && jobs[0].kind() == mkv::Job::FOUND))
-      return found;
+    if (!context_.registry().is_created()) return found;
     for (const Address& address : context_.node.options().other_client_addresses)
       found.set_control(text_of(address));
     found.set_is_planner_paused(context_.registry().state().planner() == mkv::PAUSED);

@@ -109,9 +109,9 @@ std::optional<std::string> problem_of_unlogged(std::vector<const mkv::Placement*
 }
 
 std::optional<std::string> problem_of_drain(const Context& context, NodeId node) {
-  const std::string by_hand = "`plumbctl partition drain " + std::to_string(node.value) + "`";
+  const std::string by_hand = "`plumbctl partition drain " + std::to_string(node.value);
   if (context.registry().state().planner() != mkv::ON)
-    return "the planner is not on; run `plumbctl partition resume`, or use " + by_hand;
+    return "the planner is not on; run `plumbctl partition resume`, or use " + by_hand + "`";
   auto others = context.members();
   auto groups = placement::groups_on(context.registry(), others.at(node).member());
   if (auto problem = problem_of_unlogged(groups)) return problem;
@@ -123,7 +123,7 @@ std::optional<std::string> problem_of_drain(const Context& context, NodeId node)
   });
   if (groups.empty()) return std::nullopt;
   return "too few nodes would be left for the replicas of " + placement::names_of(groups) +
-         "; add a node, or give up a copy with " + by_hand;
+         "; add a node, or give up a copy with " + by_hand + " --accept-loss`";
 }
 
 }  // namespace plumbline::partition

@@ -94,6 +94,7 @@ bool Console::remove(NodeId node) {
     return ask(*best, {"DELETE", "/members/" + std::to_string(node.value)}).status == 200;
   mkv::DrainRequest drain;
   drain.set_node(node.value);
+  drain.set_accept_loss(true);
   if (site.kind.has_partitions()) control(*best, "Drain", drain);
   const wire::Members members = ask_status(*best).value_or(wire::Status()).members();
   client::MemberChanges request;

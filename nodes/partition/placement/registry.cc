@@ -42,6 +42,11 @@ Registry::Registry(mkv::RegistryState saved) {
   state_ = saved;
 }
 
+bool Registry::is_created() const {
+  return !placements_.empty() &&
+         (state_.jobs().empty() || state_.jobs(0).kind() != mkv::Job::FOUND);
+}
+
 mkv::RegistryState Registry::save() const {
   mkv::RegistryState saved = state_;
   for (const auto& [start, one] : placements_) *saved.add_placements() = one;

@@ -42,6 +42,8 @@ class Registry {
   const Placements& placements() const { return placements_; }
   const mkv::RegistryState& state() const { return state_; }
   bool has(GroupId group) const { return starts_.contains(group); }
+  // The job FOUND has ended, so the store has had its first partitions.
+  bool is_created() const;
   bool is_draining(std::uint32_t member) const;
   // Each returns null if there is none.
   const mkv::Placement* find(BytesView key) const;

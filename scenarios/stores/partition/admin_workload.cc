@@ -118,6 +118,7 @@ class PartitionAdmin final : public ChoosingLoop {
       mkv::DrainRequest drain;
       drain.set_node(pick(context_.servers).node.value);
       drain.set_force(one_in(2));
+      drain.set_accept_loss(true);
       return drain;
     }
     return one_in(2) ? about<mkv::RmPartRequest>(one) : draw_removal(all, one);

@@ -51,6 +51,7 @@ class Drainer : public Node {
         if (!wanted) continue;
         mkv::DrainRequest request;
         request.set_node(std::exchange(wanted, {}).value);
+        request.set_accept_loss(true);
         store.control(yield, "Drain", request.SerializeAsString(), world.clock.now() + seconds(2));
       }
     });

@@ -165,6 +165,7 @@ Report drain_node(Session& session, const PartitionWords& words) {
   mkv::DrainRequest request;
   request.set_node(words.node);
   request.set_force(words.force);
+  request.set_accept_loss(words.accept_loss);
   return change_partitions(session, "Drain", request);
 }
 
@@ -288,10 +289,9 @@ void PartitionCommands::add_all() const {
   named(add(all, "merge", "Merge a partition with the next one", merge_partitions, true));
   nodes(forcible(named(add(all, "move", "Move the replicas of a partition", move_partition, true))))
       ->required();
-  forcible(add(all, "drain", "Move all replicas away from a node; without a spare node, drop them",
-               drain_node, true))
-      ->add_option("node", words->node, "that shall have no replica")
-      ->required();
+  command = forcible(add(all, "drain", "Move all replicas away from a node", drain_node, true));
+  command->add_option("node", words->node, "that shall have no replica")->required();
+  command->add_flag("--accept-loss", words->accept_loss, "of copies that no other node can take");
   named_or_vacant(
       add(all, "reset", "Let a partition without any copy begin empty", reset_partition, true))
       ->add_flag("--accept-loss", words->accept_loss, "of all its values");

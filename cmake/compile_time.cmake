@@ -8,7 +8,7 @@ set(cold_targets
   scenarios_testbed scenarios_map scenarios_mvcc scenarios_controller scenarios_ring
   scenarios_mvcc_referee scenarios_partition scenarios_procedures scenarios_programs
   reports_story real_browse nodes_diagnosis nodes_startup
-  nodes_controller_survey nodes_etcd_survey nodes_partition_survey
+  nodes_controller_survey nodes_etcd_survey nodes_map_survey nodes_partition_survey
   real_command_line real_console real_harness real_process nodes_discovery nodes_salvage
   network_etcd_admin network_etcd_auth network_etcd_cluster network_etcd_election network_etcd_lock)
 

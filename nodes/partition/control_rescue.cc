@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "nodes/base/why.h"
+#include "nodes/partition/pipeline/renewal.h"
+#include "nodes/partition/pipeline/stages.h"
 #include "nodes/partition/survivors.h"
 
 namespace plumbline::partition {
@@ -13,6 +15,7 @@ namespace {
 using http2::GrpcCode;
 
 constexpr Duration kLookAtMembersEvery = milliseconds(50);
+constexpr Duration kRenewBinlogWithin = seconds(60);
 
 Service::Answer needs_other_nodes(const mkv::Shape& shape) {
   return {
@@ -59,7 +62,7 @@ Service::Answer ControlRescue::promote(Yield& yield, mkv::PromoteRequest& reques
     call.set_kind(mkv::Call::CONTINUE);
     const mkv::Reply continued = router_.send(yield, call, jobs_.soon(deadline));
     if (continued.fate() != mkv::Reply::DONE) return Service::failure_of(continued);
-    if (continued.has_position()) return continued.position();
+    if (continued.has_position()) return renew_binlog(yield, shape, continued.position(), deadline);
   }
   if (shape.id() == 0 || context_.registry().find_job(shape.start()) != nullptr)
     return needs_other_nodes(shape);
@@ -70,7 +73,8 @@ Service::Answer ControlRescue::promote(Yield& yield, mkv::PromoteRequest& reques
         reply.fate() == mkv::Reply::INVALID ? reply : make_reply(mkv::Reply::ELSEWHERE));
   mkv::Job job = make_job(mkv::Job::PROMOTE, request.id());
   job.mutable_shape()->set_version(shape.version());
-  return jobs_.run(yield, std::move(job), deadline, {request.node()});
+  return renew_binlog(yield, shape, jobs_.run(yield, std::move(job), deadline, {request.node()}),
+                      deadline);
 }
 
 Service::Answer ControlRescue::reset(Yield& yield, mkv::ResetRequest& request, Instant deadline) {
@@ -111,7 +115,23 @@ Service::Answer ControlRescue::reset(Yield& yield, mkv::ResetRequest& request, I
   }
   // With this number, the registry refuses the job if it is overtaken on its way.
   job.set_planned_at(context_.registry().state().last_number());
-  return jobs_.run(yield, std::move(job), deadline);
+  return renew_binlog(yield, shape, jobs_.run(yield, std::move(job), deadline), deadline);
+}
+
+// Readers of the binlog may have seen changes that are lost now. Returns `rescued`.
+Service::Answer ControlRescue::renew_binlog(Yield& yield, const mkv::Shape& shape, Answer rescued,
+                                            Instant deadline) {
+  if (!rescued.status.ok() || shape.id() == 0 || pipeline::binlog_length(shape) == 0)
+    return rescued;
+  mkv::Call call;
+  call.set_key(shape.start());
+  *call.mutable_command() = pipeline::make_renewal(context_.time_of_day());
+  if (router_.send(yield, call, jobs_.soon(deadline)).fate() == mkv::Reply::DONE) return rescued;
+  // The operator cannot repeat the rescue, so the renewal outlasts the request.
+  context_.world.tasks.spawn("renew binlog", [this, call](Yield& own) {
+    router_.send(own, call, context_.after(kRenewBinlogWithin));
+  });
+  return rescued;
 }
 
 // Lets the nodes of the group return that wait for their former disks. True when they have.

@@ -18,6 +18,7 @@ class ControlRescue {
   Answer reset(Yield& yield, mkv::ResetRequest& request, Instant deadline);
 
  private:
+  Answer renew_binlog(Yield& yield, const mkv::Shape& shape, Answer rescued, Instant deadline);
   bool give_up_disks(Yield& yield, const mkv::Shape& shape, Instant deadline);
   void choose_running(Yield& yield, mkv::Job& job, std::size_t wanted);
 

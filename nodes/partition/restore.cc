@@ -1,10 +1,11 @@
 #include "nodes/partition/restore.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
 #include "nodes/partition/host/registry_machine.h"
-#include "nodes/partition/pipeline/lineage.h"
+#include "nodes/partition/pipeline/renewal.h"
 #include "nodes/replica/first_log.h"
 #include "nodes/service/backup/archive.h"
 
@@ -34,6 +35,13 @@ class Restorer {
   }
   const mkv::RegistryState& registry() const { return registry_; }
   std::uint64_t keys() const { return keys_; }
+  // Before read(), which then copes with a clock that is behind. `checked` has read the same file.
+  void compare_clock(const Restorer& checked) {
+    if (const auto beyond = pipeline::timestamp_beyond(checked.newest_, time_)) {
+      first_ = *beyond;
+      saved_at_ = checked.newest_.timestamp();
+    }
+  }
 
  private:
   const mkv::Shape& shape() const { return record_.state().shape(); }
@@ -50,8 +58,10 @@ class Restorer {
     if (!is_next) return backup::unknown_records();
     if (const auto stages = pipeline::make_stages(state.shape(), options_.stage_kinds); !stages)
       return stages.error();
+    if (state.timestamp() > newest_.timestamp()) newest_ = state;
+    state.set_timestamp(std::max(state.timestamp(), first_));
     state.set_identity(identity_.value);
-    pipeline::renew_binlog(state, state.shape().version());  // a backup has no binlog
+    pipeline::skip_binlog(state, time_);  // a backup has no binlog
     state.clear_merged();
     const mkv::Pin pin = state.keeps_range() ? mkv::CUT : mkv::FREE;
     state.clear_keeps_range();
@@ -82,6 +92,16 @@ class Restorer {
     return own;
   }
 
+  // The jump to the first timestamp must not shorten the life of a row.
+  Bytes after_jump(BytesView stored) const {
+    const std::uint64_t expires = decode_row({}, stored, /*with_value=*/false).expires();
+    const std::uint64_t from = saved_at_.value_or(time_);
+    if (expires <= from || (!saved_at_ && expires > first_)) return Bytes(stored);
+    mkv::Row row = decode_row({}, stored, /*with_value=*/true);
+    row.set_expires(expires + first_ - from);
+    return encode_row(row);
+  }
+
   Status add_row(BytesView key, BytesView stored) {
     if (groups_.empty() || !placement::range_of(shape()).contains(key) ||
         stored.size() < empty_row_bytes_) {
@@ -89,7 +109,7 @@ class Restorer {
     }
     ++keys_;
     if (storage_ == nullptr) return {};
-    storage_->stage({{row_key(record_, key), Bytes(stored)}});
+    storage_->stage({{row_key(record_, key), after_jump(stored)}});
     staged_bytes_ += key.size() + stored.size();
     if (staged_bytes_ < kRestoredAtOnceBytes) return {};
     staged_bytes_ = 0;
@@ -102,9 +122,14 @@ class Restorer {
   Storage* const storage_;
   const raft::GroupIdentity identity_;
   const std::size_t empty_row_bytes_ = encode_row({}).size();
+  const std::uint64_t time_ =
+      std::max<std::int64_t>(0, world_.clock.wall().ns / microseconds(1).ns);
   mkv::RegistryState registry_;
   std::set<std::uint32_t> groups_;
-  mkv::Record record_;  // of the range whose rows follow
+  mkv::Record record_;      // of the range whose rows follow
+  mkv::GroupState newest_;  // by its timestamp
+  std::uint64_t first_ = pipeline::first_timestamp(time_);
+  std::optional<std::uint64_t> saved_at_;  // of the backup, if the clock is far behind that
   std::size_t staged_bytes_ = 0;
   std::uint64_t keys_ = 0;
 };
@@ -113,12 +138,14 @@ class Restorer {
 
 Result<std::uint64_t> restore_store(World& world, const replica::ReplicaOptions& replica,
                                     const Options& options, machine::Snapshot& file) {
-  Status done = Restorer(world, replica.self, options, nullptr).read(file);
+  Restorer checker(world, replica.self, options, nullptr);
+  Status done = checker.read(file);
   if (!done) return done.error();
   const Result<raft::GroupIdentity> identity = replica::begin_restore(world, replica);
   if (!identity) return identity.error();
   Storage storage(world, options.make_store(world));
   Restorer restorer(world, replica.self, options, &storage, *identity);
+  restorer.compare_clock(checker);
   done = storage.open(Yield::never());
   if (done) done = restorer.read(file);
   if (done) done = storage.flush(Yield::never());

@@ -7,7 +7,8 @@ add_library(real_process STATIC ${sources})
 target_link_libraries(real_process PUBLIC
   plumbline_flags nodes_replica nodes_etcd nodes_controller nodes_partition real_embed
   nodes_startup nodes_diagnosis nodes_etcd_survey nodes_controller_survey nodes_partition_survey
-  nodes_discovery nodes_salvage real_asio real_tls real_command_line real_console nodes_json)
+  nodes_map_survey nodes_discovery nodes_salvage real_asio real_tls real_command_line real_console
+  nodes_json)
 find_package(OpenSSL 3 REQUIRED)
 find_library(YAML_LIBRARY yaml-cpp REQUIRED)
 target_link_libraries(real_process PRIVATE OpenSSL::Crypto ${YAML_LIBRARY})

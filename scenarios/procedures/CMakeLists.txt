@@ -1,3 +1,3 @@
 plumbline_room(scenarios_procedures
   DEPS scenarios_run nodes_startup nodes_diagnosis nodes_map nodes_discovery nodes_etcd_survey
-    nodes_controller_survey nodes_partition_survey)
+    nodes_controller_survey nodes_map_survey nodes_partition_survey)

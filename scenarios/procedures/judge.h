@@ -59,9 +59,16 @@ class Judge {
     std::set<NodeId> joined = {};  // machines
   };
 
+  struct Given {
+    TrueTime since;
+    std::uint64_t highest = 0;
+  };
+
+  std::uint64_t highest_given() const;
   bool has_majority(std::uint64_t store);
   // Returns the store that has answered; zero if its answers do not count.
   std::uint64_t admit(const Process* process);
+  void check_revision(const Machine& machine, std::uint64_t store, std::uint64_t revision);
   void watch_outside(const Machine& machine);
 
   Site& site_;
@@ -71,6 +78,11 @@ class Judge {
   std::map<std::uint64_t, Keys> keys_;  // by store: the present one, and those begun on purpose
   std::optional<Keys> of_new_store_;
   bool has_given_up_ = false;
+  // By store: the revisions or etags that clients have got. Then the highest one before the first
+  // command since settle() that may make a new store, and that for each store made from old data.
+  std::map<std::uint64_t, Given> given_;
+  std::uint64_t highest_before_ = 0;
+  std::map<std::uint64_t, std::uint64_t> floors_;
   std::map<std::uint64_t, Init> inits_;  // by store
   std::set<std::uint64_t> restored_;
   std::set<std::uint64_t> seen_;

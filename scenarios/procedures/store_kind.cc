@@ -6,6 +6,7 @@
 #include "network/http1/client.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/parse_number.h"
 #include "nodes/client/channel.h"
 #include "nodes/controller/node.h"
 #include "nodes/controller/restore.h"
@@ -15,6 +16,7 @@
 #include "nodes/etcd/survey/survey.h"
 #include "nodes/map/backup.h"
 #include "nodes/map/node.h"
+#include "nodes/map/survey/survey.h"
 #include "nodes/partition/client/connections.h"
 #include "nodes/partition/node.h"
 #include "nodes/partition/restore.h"
@@ -46,12 +48,18 @@ std::optional<bool> access_by_frames(const Call& call, const std::string& key, b
                                       .call(call.yield, request, call.deadline)
                                       .reply;
   if (reply.result() != wire::ClientReply::OK) return std::nullopt;
+  if (call.revision != nullptr) *call.revision = reply.revision();
   return writes || reply.has_value();
 }
 
 std::optional<bool> access_by_http(const Call& call, const http1::Request& request) {
-  const int status = http1::ask(call.yield, call.world, call.server, request, call.deadline).status;
+  const http1::Reply reply =
+      http1::ask(call.yield, call.world, call.server, request, call.deadline);
+  const int status = reply.status;
   if (status != 200 && status != 201 && status != 404) return std::nullopt;
+  const std::string& etag = reply.header("etag");
+  if (call.revision != nullptr && etag.size() > 2)
+    *call.revision = parse_number<std::uint64_t>(etag.substr(1, etag.size() - 2)).value_or(0);
   return status != 404;
 }
 
@@ -80,6 +88,7 @@ std::optional<bool> access_partitions(const Call& call, const std::string& key, 
   mkv::Response response;
   if (!reply.status.ok() || !response.ParseFromString(reply.message)) return std::nullopt;
   if (response.status() != mkv::SUCCESS && response.status() != mkv::NOT_FOUND) return std::nullopt;
+  if (call.revision != nullptr) *call.revision = response.etag();
   return response.status() == mkv::SUCCESS;
 }
 
@@ -118,14 +127,17 @@ partition::Options partition_options() {
 }
 
 constexpr StoreKind kKinds[] = {
-    {"map", access_by_frames, download_backup,
+    {"map",
+     access_by_frames,
+     download_backup,
      [](World& world, ReplicaOptions options) -> MadeNode {
        const service::FrontOptions front{.origins = service::policy_without_pages(options, {})};
        return std::make_unique<map::Node>(world, std::vector{std::move(options)}, front);
      },
      [](World& world, const ReplicaOptions& options, machine::Snapshot& file) {
        return status_of(map::restore_store(world, options, file));
-     }},
+     },
+     {.survey = map::survey_map}},
     {"mvcc",
      access_by_frames,
      download_snapshot,

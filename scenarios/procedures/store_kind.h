@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +26,7 @@ struct Call {
   World& world;
   Address server;
   Instant deadline;
+  std::uint64_t* revision = nullptr;  // receives that of the answer, or its etag
 };
 
 // What differs between the five stores.

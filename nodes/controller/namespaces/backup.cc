@@ -1,12 +1,15 @@
 #include "nodes/controller/namespaces/backup.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <limits>
 
 #include "nodes/base/little_endian.h"
 #include "nodes/base/restored_revision.h"
 #include "nodes/controller/namespaces/rows.h"
+#include "nodes/controller/namespaces/write_behind.h"
 #include "nodes/controller/namespaces/writer.h"
 #include "nodes/fiber/fiber.h"
 #include "nodes/storage/sqlite_pages.h"
@@ -125,6 +128,24 @@ Result<Revision> load_backup(World& world, const std::string& root, machine::Sna
   if (done.error().code != Errc::kCorrupt) return done.error();
   return Error{Errc::kInvalid,
                done.error().message() + "; use a backup that no program has changed"};
+}
+
+Status renew_database(Yield& yield, World& world, std::shared_ptr<storage::SqliteStore> store,
+                      std::vector<Blob> commands, LogIndex applied) {
+  constexpr std::ptrdiff_t kCommandsAtOnce = 1024;
+  const auto tables = std::make_shared<WriteBehind>(world, store);
+  if (const Result<Position> opened = tables->open(yield); !opened) return opened.error();
+  for (auto next = commands.begin(); next != commands.end();) {
+    Batch batch{.commands = {next, next + std::min(commands.end() - next, kCommandsAtOnce)}};
+    if (Status executed = tables->execute(yield, batch); !executed) return executed;
+    next += std::ssize(batch.executed);
+  }
+  Position first{.applied = applied};
+  const WallTime now = world.clock.wall();
+  return store->write(yield, [&] {
+    const Status done = continue_at(store->database(), first, now);
+    return done ? store->take_over() : done;
+  });
 }
 
 }  // namespace plumbline::namespaces

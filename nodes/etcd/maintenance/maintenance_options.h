@@ -26,7 +26,7 @@ struct MaintenanceOptions {
   // How often the leader applies `history_revisions`, as in etcd. REQUIRES: it is not zero.
   Duration compact_revisions_every = seconds(300);
   // What a restore adds to the revision, up to 2^61. It then compacts the history, unless this is
-  // zero. Absent: nothing for a snapshot of etcd, and for ours more than can have been lost.
+  // zero. Absent: the store begins at restored_revision().
   std::optional<std::uint64_t> bump_revision = {};
   // The space that is left on the disk. May be absent.
   std::function<std::uint64_t()> free_bytes = {};

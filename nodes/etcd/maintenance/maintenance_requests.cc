@@ -59,12 +59,6 @@ std::optional<mvcc::Position> rest_of_sweep(const machine::Answer& answer) {
   return mvcc::Position{Revision(rest.revision()), rest.sub()};
 }
 
-Bytes restored_command(Revision revision) {
-  forward::Restored restored;
-  restored.set_revision(revision.value);
-  return encode({Method::kRestored, restored.SerializeAsString()});
-}
-
 Status Machine::begin_restored(Yield& yield, const Request& request) {
   const auto restored = *message_in<forward::Restored>(request);
   if (restored.cluster_id() != 0) members_.set_cluster_id(restored.cluster_id(), backend());

@@ -11,7 +11,7 @@
 //   kAlarm     raises or clears an alarm
 //   kSweep     removes some records that a compaction has made unreadable
 //   kCompare   has each member hash its state at this entry
-//   kRestored  gives a restored store its first revision, its cluster id and its key for tokens
+//   kRestored  begins a new identity; see first_command.h
 namespace plumbline::etcd {
 
 bool is_about_maintenance(Method method);
@@ -20,6 +20,5 @@ Review review_maintenance_request(const Request& request);
 Bytes sweep_command(mvcc::Position from);
 // Where the next sweep begins. Nothing: all is removed.
 std::optional<mvcc::Position> rest_of_sweep(const machine::Answer& answer);
-Bytes restored_command(Revision revision);
 
 }  // namespace plumbline::etcd

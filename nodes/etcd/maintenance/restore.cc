@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "network/etcd/forward.pb.h"
 #include "nodes/etcd/auth/account_requests.h"
 #include "nodes/etcd/maintenance/alarms.h"
 #include "nodes/etcd/maintenance/backup.h"
+#include "nodes/etcd/maintenance/first_command.h"
 #include "nodes/etcd/node.h"
 #include "nodes/etcd/snapshot/file_hash.h"
 #include "nodes/etcd/snapshot/import.h"
@@ -28,8 +28,6 @@ namespace {
 constexpr std::uint64_t kHashedPieceBytes = 256 << 10;
 constexpr std::uint64_t kImportCacheBytes = 32 << 20;
 constexpr BytesView kMemberRecords = "m";
-// The clock of the restoring machine may be this much behind that of the former cluster.
-constexpr Duration kClockSkewMax = seconds(3600);
 
 struct CheckedBackup {
   machine::Snapshot& bytes;
@@ -138,33 +136,14 @@ LoadedEngine load_etcd_file(World& world, storage::EngineOptions options, const 
   return loaded;
 }
 
-// Clients may have seen revisions that a backup of ours lacks. No store makes a million revisions
-// in a second, so one for each microsecond since the backup is more than all of them. Zero: the
-// history continues.
-Result<Revision> first_revision(const CheckedBackup& backup, Revision saved, WallTime now,
-                                std::optional<std::uint64_t> bump) {
-  if (bump) return *bump == 0 ? Revision() : Revision(saved.value + *bump);
-  std::int64_t first = now.ns / 1000;  // an image has no time
-  if (backup.file) {
-    const std::optional<WallTime> time = etcd_file::time_in(backup.file->note());
-    if (!time) return Revision();
-    first += mvcc::number_of(saved) - time->ns / 1000 + kClockSkewMax.ns / 1000;
-  }
-  if (first > mvcc::number_of(saved)) return Revision(static_cast<std::uint64_t>(first));
-  return Error{
-      Errc::kInvalid,
-      "it is later than the clock of this machine; set the clock, or pass --bump-revision"};
-}
-
 struct LoadedBackup {
   LogIndex applied;
   Revision saved;
-  Revision first;
 };
 
 // Blocks the thread. Until the last step, a start does not find the new records.
-Result<LoadedBackup> load_records(World& world, const Options& options, const CheckedBackup& backup,
-                                  WallTime now) {
+Result<LoadedBackup> load_records(World& world, const Options& options,
+                                  const CheckedBackup& backup) {
   storage::EngineOptions tables = *options.engine;
   tables.group_of = mvcc::group_in;
   const LoadedEngine loaded = backup.file
@@ -175,15 +154,13 @@ Result<LoadedBackup> load_records(World& world, const Options& options, const Ch
   EngineBackend backend(engine);
   const LogIndex applied = DiskMachine::applied_in(engine).value_or(LogIndex());
   const Revision saved = mvcc::Store(backend).revision();
-  const auto first = first_revision(backup, saved, now, options.maintenance.bump_revision);
-  if (!first) return first.error();
   // For the answers before the first command.
   Members().set_cluster_id(backup.fingerprint, backend);
   Status done = commit_restored(engine);
   if (done) done = engine.flush(Yield::never());
   if (done) done = engine.take_over(Yield::never());
   if (!done) return done.error();
-  return LoadedBackup{applied, saved, *first};
+  return LoadedBackup{applied, saved};
 }
 
 }  // namespace
@@ -194,22 +171,18 @@ Result<Revision> restore_store(World& world, const replica::ReplicaOptions& repl
   if (const Status is_new = replica::check_has_no_log(world.disk); !is_new) return is_new.error();
   const Result<CheckedBackup> checked = check_backup(backup);
   if (!checked) return checked.error();
-  const WallTime now = world.clock.wall();
   Result<LoadedBackup> loaded = Errc::kCrashed;
-  world.workers.run(Yield::never(), [&] { loaded = load_records(world, options, *checked, now); });
+  world.workers.run(Yield::never(), [&] { loaded = load_records(world, options, *checked); });
   if (!loaded) return loaded.error();
-  forward::Restored restored;
-  restored.set_revision(loaded->first.value);
-  // Terms begin anew, and clients such as Patroni refuse a term that falls under one cluster id.
-  restored.set_cluster_id(
-      world.random.bits(Key("etcd.cluster_id").with(static_cast<std::uint64_t>(now.ns))) | 1);
-  if (const auto& draw = options.accounts.draw_secret)
-    restored.set_signing_key(draw(kSigningKeyBytes));
+  Revision first = restored_revision(loaded->saved, world.clock.wall(), kRevisionClock);
+  if (const std::optional<std::uint64_t> bump = options.maintenance.bump_revision)
+    first = *bump == 0 ? Revision() : Revision(loaded->saved.value + *bump);
+  const auto& draw = options.accounts.draw_secret;
+  const Blob command = first_command(world, first, draw ? draw(kSigningKeyBytes) : Bytes());
   // Members that were given different files then ignore each other. Once they have a leader, so do
   // clusters that were given the same.
   const raft::GroupIdentity identity =
       replica::new_identity_or(replica, replica::provisional_identity(checked->fingerprint));
-  const Blob command(encode({Method::kRestored, restored.SerializeAsString()}));
   const Status done =
       replica::write_first_log(world, replica, {loaded->applied, identity, command});
   if (!done) return done.error();

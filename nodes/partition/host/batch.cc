@@ -103,6 +103,7 @@ Result<mkv::Reply> Batch::apply(Yield& yield, LogIndex index, const mkv::Command
   note_progress(parts_.world().trace, command, effects);
 
   if (effects.change) write(*effects.change);
+  if (command.renews_binlog() && effects.reply.fate() == mkv::Reply::DONE) drop_binlog();
   if (!effects.reshaped) {
     if (record_.merged_size() != state.merged_size()) deal_merged_binlogs(children_.size());
     return std::move(effects.reply);
@@ -190,9 +191,13 @@ void Batch::promote(const mkv::Step& step) {
   *next.add_founders() = step.add();
 }
 
-void Batch::close(const mkv::Step& step) {
+void Batch::drop_binlog() {
   dropped_.push_back(span_of(record_.binlog()));
   record_.set_binlog(parts_.storage().make_number());
+}
+
+void Batch::close(const mkv::Step& step) {
+  drop_binlog();
   record_.mutable_state()->set_dropped(record_.state().position());
   // Later replicas must not change their timestamp at a restart.
   record_.mutable_state()->clear_reserved();

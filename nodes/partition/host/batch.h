@@ -37,6 +37,7 @@ class Batch {
   void deal_merged_binlogs(std::size_t first_child);
   void write(const mkv::Change& change);
   void split(const mkv::Command& command, std::vector<mkv::GroupState> children);
+  void drop_binlog();
   void close(const mkv::Step& step);
   Status sweep(Yield& yield);
   void publish();

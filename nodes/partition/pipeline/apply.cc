@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "nodes/partition/pipeline/lineage.h"
+#include "nodes/partition/pipeline/renewal.h"
 #include "nodes/partition/pipeline/stages.h"
 #include "nodes/partition/pipeline/timestamps.h"
 #include "nodes/partition/placement/policy.h"
@@ -97,6 +98,7 @@ Effects apply_decision(mkv::GroupState& state, const mkv::Command& command) {
   if (!is_meant || state.shape().frozen_for() != 0) return {make_reply(mkv::Reply::ELSEWHERE)};
   Effects effects{make_reply(mkv::Reply::DONE)};
   *effects.reply.mutable_shape() = state.shape();
+  if (command.renews_binlog()) skip_binlog(state, command.time());
   mkv::Ledger& ledger = *state.mutable_ledger();
   if (command.kind() == mkv::Command::FORGET) {
     two_phase::forget(ledger, txn.id());

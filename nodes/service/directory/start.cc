@@ -102,7 +102,7 @@ Result<Contents> read_contents(const Place& place) {
   for (const std::string& name : *names) {
     found.has_data = found.has_data || is_data(name);
     found.has_log = found.has_log || name == "log";
-    found.is_being_recovered = found.is_being_recovered || name == kRecoveredLog;
+    if (name == kRecoveredLog || name == kRecoveringState) found.is_being_recovered = true;
   }
   if (!found.identity && !found.spare) found.of_data = owner_of_data(place, *names);
   return found;

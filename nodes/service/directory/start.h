@@ -14,6 +14,8 @@ namespace plumbline::directory {
 
 // In the store: the log that `plumbd recover` has written, until it has replaced the old one.
 inline constexpr const char* kRecoveredLog = "log-recovered";
+// An empty folder, while `plumbd recover` changes a state that the old log no longer fits.
+inline constexpr const char* kRecoveringState = "state-recovering";
 
 // The node and cluster that the log in this folder names (nodes/log/owner.h).
 using ReadLogOwner = std::optional<std::pair<NodeId, std::uint64_t>> (*)(Disk&, const std::string&);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <set>
+#include <utility>
 
 #include "nodes/raft/membership.h"
 #include "nodes/replica/alone.h"
@@ -47,14 +48,6 @@ std::string other_voters(const Survey& survey) {
   return text;
 }
 
-raft::Configuration members_after(const GroupSurvey& group, NodeId node) {
-  const raft::Configuration before = group.members();
-  raft::Configuration alone = replica::alone_after(before, group.replica, node);
-  // The state may still name members that no readable configuration has.
-  if (before.voters.empty()) alone.next_id.value += static_cast<std::uint32_t>(raft::kMembersMax);
-  return alone;
-}
-
 // The new log begins where the old one did if it can: a state that is not synced, or a snapshot
 // that is damaged later, then costs nothing. Otherwise it begins after the state.
 raft::SnapshotMeta base_of(const GroupSurvey& group, const raft::Configuration& alone) {
@@ -74,6 +67,8 @@ void append_group(log::Log& log, GroupId id, const GroupSurvey& group, NodeId no
   std::vector<raft::Entry> entries = group.log.entries_after(base.index);
   const Term term =
       std::max({group.log.hard_state.term, base.term, group.log.term_at(group.end.next())}).next();
+  if (group.first_command.has_value())
+    entries.push_back({term, raft::EntryKind::kCommand, *group.first_command});
   entries.push_back({term, raft::EntryKind::kConfiguration, raft::encode(alone)});
   log.append(replica::record_of(id, base, /*keep_tail=*/false,
                                 {identity, group.log.origin.first_members}));
@@ -147,7 +142,31 @@ Status set_replica(Yield& yield, Disk& disk, ReplicaId replica, bool ends_return
   return past.replica ? replica::write_member_file(yield, disk, past) : Status();
 }
 
+// From here on the node does not start until the new log is in its place: with the old one, it
+// would bring the new state into its former cluster.
+Status renew_state(Yield& yield, World& world, Survey& survey) {
+  Status done = world.disk.make_directory(yield, directory::kRecoveringState);
+  if (done || done.error().code == Errc::kExists) done = world.disk.sync_directory(yield, "");
+  if (done && !survey.damaged_engine.empty())
+    done = set_aside(yield, world.disk, std::exchange(survey.damaged_engine, {}));
+  return done ? survey.renew_state(yield, world, survey) : done;
+}
+
+Status end_renewal(Yield& yield, Disk& disk) {
+  const Status removed = disk.remove(yield, directory::kRecoveringState);
+  if (!removed && removed.error().code != Errc::kNotFound) return removed;
+  return disk.sync_directory(yield, "");
+}
+
 }  // namespace
+
+raft::Configuration members_after(const GroupSurvey& group, NodeId node) {
+  const raft::Configuration before = group.members();
+  raft::Configuration alone = replica::alone_after(before, group.replica, node);
+  // The state may still name members that no readable configuration has.
+  if (before.voters.empty()) alone.next_id.value += static_cast<std::uint32_t>(raft::kMembersMax);
+  return alone;
+}
 
 Result<std::vector<std::string>> losses_of(const Survey& survey) {
   const GroupSurvey& main = survey.groups.at(kMainGroup);
@@ -173,11 +192,12 @@ Result<std::vector<std::string>> losses_of(const Survey& survey) {
   return losses;
 }
 
-Status recover(Yield& yield, World& world, const Survey& survey) {
+Status recover(Yield& yield, World& world, Survey survey) {
   Disk& disk = world.disk;
   Status done = finish_recovery(yield, disk);
   if (done) done = remove_unfinished_log(yield, disk);
   if (done) done = sync_snapshots(yield, disk, survey);
+  if (done && survey.renew_state != nullptr) done = renew_state(yield, world, survey);
   if (done) done = write_log(yield, world, survey);
   if (!done) static_cast<void>(remove_unfinished_log(yield, disk));
   // The new configuration has no recorded start from which a node could tell its replica.
@@ -194,6 +214,7 @@ Status finish_recovery(Yield& yield, Disk& disk) {
   if (!found) return found.error().code == Errc::kNotFound ? Status() : found.error();
   // The process before may have died before this name was durable.
   Status done = disk.sync_directory(yield, "");
+  if (done) done = end_renewal(yield, disk);
   if (done) done = set_replica(yield, disk, {}, /*ends_return=*/true);
   wire::OriginFile origin = replica::read_origin_file(yield, disk);
   replica::begin_on_purpose(origin);

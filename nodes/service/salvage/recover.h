@@ -15,7 +15,10 @@ Result<std::vector<std::string>> losses_of(const Survey& survey);
 // damaged engine are set aside. After a crash, the node is either what it was, or recovered, or it
 // does not start until the survey and this call are repeated.
 // REQUIRES: the survey is of this disk, and losses_of() has succeeded.
-Status recover(Yield& yield, World& world, const Survey& survey);
+Status recover(Yield& yield, World& world, Survey survey);
+
+// The members that the recovery of `node` gives the group.
+raft::Configuration members_after(const GroupSurvey& group, NodeId node);
 
 // Puts a new log in its place, if a crash has left one that is complete.
 Status finish_recovery(Yield& yield, Disk& disk);

@@ -30,6 +30,8 @@ struct GroupSurvey {
   Term end_term;
   std::optional<LogIndex> applied;  // by a readable engine
   raft::SnapshotMeta snapshot;      // the newest whole one
+  // A recovery logs this command after all readable entries. See Engine.
+  std::optional<Blob> first_command;
 };
 
 // What the disk of a stopped member of a Raft store has.
@@ -48,9 +50,15 @@ struct Survey {
   std::vector<std::string> damages;
   std::vector<std::string> lacking;  // partitions of which this node has no readable replica
   std::vector<std::string> aside;    // names in the folder of what was set aside
+  // Applies the readable entries of kMainGroup, and stores the result durably, with new numbers,
+  // as the state after an entry beyond the old log. Records that state in the survey. See Engine.
+  Status (*renew_state)(Yield&, World&, Survey&) = nullptr;
 };
 
-// What a kind of store adds to a survey. A store whose state is in memory has the defaults.
+// What a kind of store adds to a survey. The defaults suit a state in memory.
+//
+// Clients may hold revisions that the disk has no trace of. So a store that gives out such numbers
+// also sets GroupSurvey::first_command or Survey::renew_state, to continue at restored_revision().
 struct Engine {
   // Reads the whole storage engine, and adds what it has applied or how it is damaged. The survey
   // already has the logs and snapshots.

@@ -159,7 +159,8 @@ Restoring restoring_of_partitions(const Scenario& scenario) {
     options.nodes = [] { return std::map<NodeId, replica::NodeAddresses>(); };
     return std::make_unique<partition::Node>(world, std::move(options), store);
   };
-  return {1, restore, make_node, std::bind_front(read_restored, writes_siblings(scenario))};
+  return {1, restore, make_node, std::bind_front(read_restored, writes_siblings(scenario)),
+          /*has_revision=*/false};
 }
 
 }  // namespace

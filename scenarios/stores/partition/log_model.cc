@@ -94,7 +94,7 @@ void LogModel::apply(LogIndex index, const mkv::GroupState& state, const mkv::Co
   rows_.expire(tick_, state);
   entry.group.timestamp = state.timestamp();
   entry.group.since = tick_;
-  if (effects.change || effects.reshaped) frames_.push_back(entry.group);
+  if (effects.change || effects.reshaped || command.renews_binlog()) frames_.push_back(entry.group);
 }
 
 bool LogModel::is_blocked(const mkv::Operation& operation) const {
@@ -213,6 +213,10 @@ void LogModel::conclude(Entry& entry) {
   require(entry, is_meant == (entry.effects.reply.fate() == mkv::Reply::DONE),
           "must take effect exactly if the group has its key and is not frozen");
   if (!is_meant) return;
+  if (entry.command.renews_binlog()) {
+    require(entry, entry.state.position() > entry.group.position, "repeats positions of a binlog");
+    entry.group.position = entry.group.dropped = entry.state.position();
+  }
   Transaction& txn = open_[named.id()];
   if (kind == mkv::Command::FORGET) {
     require(entry, txn.locks.empty(), "forgets a commit that a participant has not finished");

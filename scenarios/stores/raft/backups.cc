@@ -34,6 +34,7 @@ struct RestoredStore {
   std::optional<BackedUp> served;
   std::string problem = "its members do not answer";
   raft::GroupIdentity identity;
+  Revision revision;
   bool took_damaged = false;
 };
 
@@ -54,7 +55,7 @@ Bytes damaged_copy(World& world, Bytes file) {
 
 // All of these clusters have the same options and addresses.
 RestoredStore restore_cluster(const Restoring& restoring, const Bytes& file, std::uint32_t members,
-                              std::uint64_t seed, bool tries_damaged) {
+                              std::uint64_t seed, bool tries_damaged, Duration later) {
   RestoredStore store;
   bool has_asked = false;
   replica::ReplicaOptions options;
@@ -81,7 +82,8 @@ RestoredStore restore_cluster(const Restoring& restoring, const Bytes& file, std
         });
   }
   for (const replica::Member& member : options.members) {
-    if (!tries_damaged) break;
+    simulation.step_wall_clock(member.node, later);
+    if (!tries_damaged) continue;
     simulation.start(member.node);
     simulation.kill(member.node);
   }
@@ -99,9 +101,20 @@ RestoredStore restore_cluster(const Restoring& restoring, const Bytes& file, std
   for (const NodeId node : simulation.nodes()) simulation.start(node);
   simulation.run_until([&] { return has_asked; }, simulation.now() + kRestoredWithin);
   if (store.served) {
-    store.identity = replica_of(simulation, NodeId(members))->group(options.group)->identity();
+    const replica::Replica& last = *replica_of(simulation, NodeId(members));
+    store.identity = last.group(options.group)->identity();
+    store.revision = last.state().revision();
   }
   return store;
+}
+
+Revision highest_revision(SimCluster& cluster) {
+  Revision highest;
+  for (const Server& server : cluster.servers()) {
+    const replica::Replica* const running = replica_of(cluster.simulation(), server.node);
+    if (running != nullptr) highest = std::max(highest, running->state().revision());
+  }
+  return highest;
 }
 
 bool is_write_of_new_key(const checker::Operation& write) {
@@ -227,18 +240,28 @@ std::optional<Violation> check_backup(SimCluster& cluster, const std::string& na
 std::optional<Violation> check_downloads(SimCluster& cluster, const Restoring& restoring) {
   std::set<raft::GroupIdentity> identities;
   const std::map<std::string, Bytes> files = downloads_of(cluster);
-  for (const auto& [name, file] : files) {
+  Revision held = highest_revision(cluster);
+  Duration later = nanoseconds(cluster.now().ns);
+  for (auto next = files.rbegin(); next != files.rend(); ++next) {
+    const auto& [name, file] = *next;
     const bool is_first = identities.empty();
     for (int copies = is_first ? 2 : 1; copies > 0; --copies) {
       const std::uint64_t seed =
           cluster.random().bits(Key("backup.restore").with(identities.size()));
+      later = later + kRestoredWithin;
       const RestoredStore store = restore_cluster(restoring, file, is_first ? restoring.members : 1,
-                                                  seed, identities.size() % 2 == 1);
+                                                  seed, identities.size() % 2 == 1, later);
       if (store.took_damaged)
         return violation_in(cluster, "backup",
                             "a damaged copy of the backup " + name + " was restored");
       if (!store.served) return refuse_backup(cluster, name, store.problem);
       if (auto lacking = check_backup(cluster, name, *store.served)) return lacking;
+      if (restoring.has_revision && store.revision <= std::exchange(held, store.revision)) {
+        return violation_in(cluster, "new-revisions",
+                            "the store from the backup " + name + " has the revision " +
+                                std::to_string(store.revision.value) +
+                                ", which an earlier store had reached");
+      }
       if (identities.insert(store.identity).second) continue;
       return violation_in(cluster, "restored-identity",
                           "two restored clusters have the identity " + hex16(store.identity.value));

@@ -73,9 +73,11 @@ struct Restoring {
   MakeReplica make_member;
   // As a client. Nothing: the server has not answered.
   std::function<std::optional<BackedUp>(Yield&, World&, const Address&)> read_all;
+  bool has_revision = true;  // one for the whole store
 };
 // Restores each file that clients have kept into a new simulated cluster, and checks what that
-// serves. One file is restored twice. No two of these clusters may have the same identity. Every
+// serves. One file is restored twice. No two of these clusters may have the same identity, and
+// each begins above the revisions of those before it, although the newest file comes first. Every
 // second cluster first gets a damaged copy. It must refuse that, and still take the good one.
 std::optional<Violation> check_downloads(SimCluster& cluster, const Restoring& restoring);
 

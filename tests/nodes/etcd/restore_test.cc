@@ -7,7 +7,6 @@
 
 #include "nodes/etcd/maintenance/backup.h"
 #include "nodes/etcd/snapshot/bolt_format.h"
-#include "nodes/etcd/snapshot/schema.h"
 #include "nodes/replica/first_log.h"
 #include "tests/nodes/etcd/maintained_store.h"
 #include "tests/nodes/etcd/sealed.h"
@@ -36,29 +35,34 @@ Bytes image_of(MaintainedStore& store) {
   return test::sealed(image);
 }
 
-// The first header of a store from this file, as if that had been saved `age` ago.
-pb::ResponseHeader header_after_restore(Bytes file, Duration age,
-                                        std::optional<std::uint64_t> bump) {
-  const auto restore = [&](World& world, const replica::ReplicaOptions& replica) {
-    const Bytes note = etcd_file::note_of({world.clock.wall().ns - age.ns});
-    file.replace(bolt::kNoteOffset, note.size(), note).resize(file.size() - 32);
-    EXPECT_TRUE(restore_store(world, replica, {.maintenance = {.bump_revision = bump}},
-                              *machine::copied(test::sealed(file)))
-                    .ok());
+// The first revision of a store from this file, with a clock that is ahead by `offset`.
+std::int64_t revision_after_restore(const Bytes& file, Duration offset,
+                                    std::optional<std::uint64_t> bump = {}) {
+  MaintainedStore store({}, {}, 1);
+  sim::Simulation& simulation = store.cluster.simulation;
+  simulation.kill(store.server);
+  simulation.wipe_disk(store.server);
+  simulation.step_wall_clock(store.server, offset);
+  store.prepare = [&](World& world, const replica::ReplicaOptions& replica) {
+    const Options options{.maintenance = {.bump_revision = bump}};
+    EXPECT_TRUE(restore_store(world, replica, options, *machine::copied(file)).ok());
   };
-  return MaintainedStore({}, restore, 1).ask<pb::RangeResponse>("KV/Range", every_key()).header();
+  simulation.start(store.server);
+  store.cluster.elect();
+  return store.ask<pb::RangeResponse>("KV/Range", every_key()).header().revision();
 }
 
-TEST(Restore, AddsAMillionRevisionsForEachSecondUnlessToldOtherwise) {
+TEST(Restore, BeginsAtThePresentTimeUnlessToldOtherwise) {
+  constexpr Duration kYear = seconds(86'400) * 365;
   MaintainedStore former({}, {}, 1);
   former.fill(4, 10);
   const Bytes file = former.save();
-  EXPECT_EQ(header_after_restore(file, seconds(400), {}).revision(), 4'000'000'005);
-  EXPECT_EQ(header_after_restore(file, seconds(-600), {}).revision(), 3'000'000'005);
-  EXPECT_LT(header_after_restore(file, seconds(86'400) * 3 * 365, {}).revision(),
-            100'000'000'000'000);
-  EXPECT_EQ(header_after_restore(file, seconds(400), 0).revision(), 5);
-  EXPECT_EQ(header_after_restore(file, seconds(-86'400), 1000).revision(), 1005);
+  EXPECT_EQ(revision_after_restore(file, seconds(10)) - revision_after_restore(file, {}),
+            2'000'000);
+  EXPECT_GT(revision_after_restore(file, Duration() - kYear * 50), 10'000'000'000);
+  EXPECT_LT(revision_after_restore(file, kYear * 14), 100'000'000'000'000) << "for Lua, in 2038";
+  EXPECT_EQ(revision_after_restore(file, {}, 0), 5);
+  EXPECT_EQ(revision_after_restore(file, {}, 1000), 1005);
 }
 
 TEST(Restore, StartsThreeMembersAtOneLaterRevision) {

@@ -206,7 +206,7 @@ class Move(unittest.TestCase):
         members.etcdctl("snapshot", "save", "moved.db")
         members.empty(*NODES)
         self.choose(kind)
-        members.restore("moved.db")
+        members.restore("moved.db", *([] if kind == "etcd" else ["--bump-revision=0"]))
 
     def write_and_list(self):
         for _ in range(5):

@@ -123,7 +123,8 @@ class Move(unittest.TestCase):
             if first > 1 or kind == OURS:  # one history is never compacted
                 store.call("kv/compaction", revision=(first := middle))
             members = NODES if kind == OURS else (1,)
-            copy = self.restore(kind, self.save(member, ROOT), members=members)
+            continues = ["--bump-revision=0"] if kind == OURS else []
+            copy = self.restore(kind, self.save(member, ROOT), *continues, members=members)
             self.assert_same(member, copy, first)
             member.place.kill()
             member, store = copy, Gateway(copy.address).sign_in(etcd.USER, etcd.PASSWORD)
@@ -163,7 +164,9 @@ class Move(unittest.TestCase):
 
     def test_an_empty_store_moves_both_ways(self):
         for source, target in ((THEIRS, OURS), (OURS, THEIRS)):
-            copy = Gateway(self.restore(target, self.save(self.start(source)[0])).address)
+            continues = ["--bump-revision=0"] if target == OURS else []
+            file = self.save(self.start(source)[0])
+            copy = Gateway(self.restore(target, file, *continues).address)
             self.assertEqual(copy.call("kv/put", key=b"k")["header"]["revision"], "2")
 
     def test_a_directory_of_etcd_is_refused_with_a_command_that_works(self):

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "nodes/map/backup.h"
+#include "nodes/map/survey/survey.h"
 #include "real/console/nodes.h"
 
 namespace plumbline::process {
@@ -33,6 +34,7 @@ const StoreKind kMapKind{
     .store_flag_help = "map",
     .make_driver = make_driver<MapDriver>,
     .restore = restore_map,
+    .engine = {.survey = map::survey_map},
 };
 
 }  // namespace plumbline::process

@@ -1,1 +1,1 @@
-plumbline_tests(test_nodes_salvage DEPS nodes_salvage plumbline_sim)
+plumbline_tests(test_nodes_salvage DEPS nodes_salvage nodes_map_survey plumbline_sim)

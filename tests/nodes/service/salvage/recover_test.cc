@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "nodes/base/restored_revision.h"
+#include "nodes/map/survey/survey.h"
 #include "nodes/replica/replica.h"
 #include "nodes/service/directory/start.h"
 #include "sim/disk_state.h"
@@ -77,6 +79,7 @@ class Wreck {
   }
 
   sim::Simulation simulation;
+  Engine engine;
   Result<std::vector<std::string>> losses = Errc::kNotFound;
 
  private:
@@ -89,7 +92,7 @@ class Wreck {
   std::unique_ptr<Node> make_node(World& world) {
     if (recovers_) {
       world.tasks.spawn("recover", [this, &world](Yield& yield) {
-        const auto survey = take_survey(yield, world, owner_);
+        const auto survey = take_survey(yield, world, owner_, engine);
         losses = survey ? losses_of(*survey) : survey.error();
         has_recovered_ = losses.ok() && recover(yield, world, *survey).ok();
       });
@@ -135,6 +138,57 @@ void crash_in_each_call(sim::CrashKind kind) {
 
 TEST(Recover, KillInAnyDiskCallLosesNothing) { crash_in_each_call(sim::CrashKind::kProcess); }
 TEST(Recover, PowerLossInAnyDiskCallLosesNothing) { crash_in_each_call(sim::CrashKind::kPower); }
+
+// Whenever the node runs, it is either the former member, or a new store with new revisions.
+void crash_in_each_call_of_renewal(sim::CrashKind kind, std::uint64_t snapshot_entries) {
+  Wreck wreck(3, snapshot_entries, 1);
+  wreck.engine.survey = map::survey_map;
+  ASSERT_TRUE(wreck.restart());
+  const raft::GroupIdentity former = wreck.group().identity();
+  wreck.simulation.kill(kSurvivor);
+  const sim::DiskState before = wreck.simulation.disk(kSurvivor).copy();
+  std::uint64_t held = kWrites;
+  bool is_complete = false;
+  for (std::uint64_t calls = 0; !is_complete; ++calls) {
+    SCOPED_TRACE(calls);
+    wreck.simulation.kill(kSurvivor);
+    sim::DiskState disk = before.copy();
+    wreck.simulation.swap_disk(kSurvivor, disk);
+    is_complete = wreck.run_recover(calls, kind);
+    if (wreck.restart()) {
+      ASSERT_EQ(wreck.group().identity() == former, wreck.writes() <= kWrites);
+    }
+    ASSERT_TRUE(is_complete || wreck.run_recover());
+    ASSERT_TRUE(wreck.restart());
+    const auto& state = dynamic_cast<const replica::MapMachine&>(wreck.group().state());
+    ASSERT_EQ(state.map().get("key"), Bytes(300, 'v'));
+    ASSERT_GT(wreck.writes(), held);
+    ASSERT_GT(wreck.group().applied().value, held) << "indices name sessions";
+    held = wreck.writes();
+    wreck.put();
+    ASSERT_EQ(wreck.writes(), ++held);
+  }
+}
+
+TEST(Recover, CrashInAnyDiskCallRepeatsNoRevision) {
+  crash_in_each_call_of_renewal(sim::CrashKind::kProcess, 0);
+  crash_in_each_call_of_renewal(sim::CrashKind::kPower, 8);
+}
+
+TEST(RestoredRevision, RisesWithTheTimeWhateverTheDataAndTheClock) {
+  constexpr Duration kNow = seconds(1'800'000'000);
+  const Revision restored = restored_revision(Revision(5), {kNow.ns});
+  EXPECT_EQ(restored.value, 1'800'000'000'000'000U);
+  const Revision later(restored.value + 1000);
+  EXPECT_EQ(restored_revision(later, {(kNow + seconds(1)).ns}).value, restored.value + 1'000'000);
+  for (const Duration behind : {seconds(1), seconds(3600), seconds(86'400), kNow - seconds(5)}) {
+    const Revision first = restored_revision(later, {(kNow - behind - seconds(2)).ns});
+    EXPECT_GT(first.value, later.value + 10'000'000'000);
+    EXPECT_LT(first.value, std::uint64_t{1} << 53);
+    const Revision second = restored_revision(restored, {(kNow - behind - seconds(1)).ns});
+    EXPECT_EQ(second.value, first.value + 1'000'000);
+  }
+}
 
 TEST(Recover, FormerMembersAreStrangers) {
   Wreck wreck(3, 8, 1);

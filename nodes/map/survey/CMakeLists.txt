@@ -1,0 +1,1 @@
+plumbline_room(nodes_map_survey DEPS nodes_replica nodes_salvage)

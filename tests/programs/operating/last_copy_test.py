@@ -156,7 +156,9 @@ class Partitions(unittest.TestCase):
         self.assertEqual(store.plumbd("recover", "n1", "--accept-loss").returncode, 0)
         store.again(1)
         store.do("put", "later", "1")
-        self.assertIn("another store", self.ctl("binlog", "--resume=read", codes=(0, 1)).stderr)
+        resumed = self.ctl("binlog", "--resume=read", codes=(0, 1))
+        self.assertEqual(resumed.returncode, 1)
+        self.assertIn("begin again with a snapshot", resumed.stderr)
         self.assertNotIn("start node", self.ctl("status").stdout)
 
     def test_lag_covers_the_partitions(self):

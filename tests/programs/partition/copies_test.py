@@ -27,7 +27,8 @@ class Copies(unittest.TestCase):
 
             store.found("--split-at=m").grow(2, 3).await_three_copies()
             for command in ("partition", "members"):
-                refused = insist(store.ctl, command, "drain", 3, PATIENT_CTL, codes=(0, 1), text=True)
+                refused = insist(store.ctl, command, "drain", 3, PATIENT_CTL, codes=(0, 1),
+                                 text=True)
                 self.assertIn("`plumbctl partition drain 3 --accept-loss`", refused.stderr)
             self.assertEqual(list(map(sorted, nodes())), [[1, 2, 3]] * 2)
             store.do("partition", "drain", 3, "--accept-loss")

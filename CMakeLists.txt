@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(plumbline VERSION 0.6.0 LANGUAGES CXX)
+project(plumbline VERSION 0.7.0 LANGUAGES CXX)
 
 option(PLUMBLINE_PLANTS "Compile in the known bugs of tests/plants, each behind --plant ID" OFF)
 set(PLUMBLINE_SANITIZE "" CACHE STRING "Comma-separated sanitizers to build with, as in -fsanitize=")

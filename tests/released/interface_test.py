@@ -70,7 +70,7 @@ class Versions(installed.Case):
             shutil.copy(self.build / folder / f"{name}ConfigVersion.cmake", self.folder)
             (self.folder / f"{name}Config.cmake").touch()
             for version, code in [("0.1", 0), ("0.2", 0), ("0.3", 0), ("0.4", 0), ("0.5", 0),
-                                  ("0.6", 0), ("0.99", 1), ("1.0", 1)]:
+                                  ("0.6", 0), ("0.7", 0), ("0.99", 1), ("1.0", 1)]:
                 (self.folder / "find.cmake").write_text(
                     f'find_package({name} {version} REQUIRED PATHS "{self.folder}" '
                     "NO_DEFAULT_PATH)", "utf-8")

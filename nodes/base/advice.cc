@@ -23,6 +23,12 @@ const char* plain_sentence_of(Action action) {
       return "start them on empty directories. If they have a cluster already, as after a second "
              "`plumbd init`, stop this node, move its directory away, and start it again. To serve "
              "without them, run `plumbd confirm` on its data directory";
+    case Action::kMeetOrConfirm:
+      return "if the cluster exists, check the mounts, and start its members. To create it with "
+             "the nodes that run, use `plumbd confirm` on the data directory";
+    case Action::kStopCreating:
+      return "restart that member with --no-bootstrap, and with an address at which the other "
+             "nodes reach it";
     case Action::kRepeatRecovery: return "run `plumbd recover` on it again";
     case Action::kExpectCluster:
       return "give it the identity of its own cluster with --expect-cluster";

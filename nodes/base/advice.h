@@ -26,9 +26,11 @@ enum class AdviceAction : std::uint8_t {
   kNameAddresses,
   kInit,
   kRepeatInit,
-  kUndoInit,     // of a cluster that has never served
-  kReachPeers,   // for an empty node whose peers answer, but do not take it in
-  kStartListed,  // nodes, for which a new cluster waits
+  kUndoInit,       // of a cluster that has never served
+  kReachPeers,     // for an empty node whose peers answer, but do not take it in
+  kStartListed,    // nodes, for which a new cluster waits
+  kMeetOrConfirm,  // for an empty node that waits to create its cluster
+  kStopCreating,   // for the only member, before its cluster grows
   kRepeatRecovery,
   kExpectCluster,  // for an empty node that finds several
   kChooseCluster,  // for `status`, which was given the servers of several

@@ -126,7 +126,7 @@ Status write_first_log(World& world, const ReplicaOptions& options, const FirstL
 }
 
 Status write_empty_log(World& world, const ReplicaOptions& options) {
-  PLUMB_ASSERT(is_final(options.raft.new_identity) && options.members.size() == 1);
+  PLUMB_ASSERT(is_final(options.raft.new_identity));
   return write_log_at_once(world, options.log, [&](log::Log& log) { append_empty(log, options); });
 }
 

@@ -135,8 +135,9 @@ struct ReplicaOptions {
   bool clients_connect_early = true;
   // Node: with an empty disk, a first member listens this long for a store that has it already.
   Duration listen_first = {};
-  // Node: with an empty disk, it founds a store only when all first members have answered.
-  bool needs_all_founders = false;
+  // Node: its store may have other members than `members`, which it could not ask. So with an empty
+  // disk, it founds a store only if the operator confirms that.
+  bool needs_confirmation = false;
   // Node: the peers that it reaches, or that have named a store in their hello. It founds nothing
   // while one of them has not answered. Zero stands for a peer that fails the handshake.
   // Absent: its environment has no connections.

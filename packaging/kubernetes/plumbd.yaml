@@ -1,4 +1,5 @@
-# An MVCC store of three members. docs/operating/kubernetes.md explains how to use and change it.
+# An MVCC store of three members, whose ports require certificates. It needs the secret plumbd-tls.
+# docs/operating/kubernetes.md explains how to make that, and how to use and change this file.
 apiVersion: v1
 kind: Service
 metadata:
@@ -29,7 +30,6 @@ spec:
   selector:
     matchLabels: {app: plumbd}
 ---
-# The members run without TLS, so this policy is their only protection.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -76,6 +76,8 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {app: plumbd}
+      volumes:
+        - {name: tls, secret: {secretName: plumbd-tls}}
       containers:
         - name: plumbd
           image: plumbd:0.6.0  # built from packaging/Containerfile
@@ -88,6 +90,16 @@ spec:
                 fieldRef: {fieldPath: metadata.namespace}
             - {name: HOST, value: 0.0.0.0}
             - {name: PLUMBLINE_DATA, value: /data/node}
+            - {name: PLUMBLINE_CERT_FILE, value: /etc/plumbd/tls/server.pem}
+            - {name: PLUMBLINE_KEY_FILE, value: /etc/plumbd/tls/server.key}
+            - {name: PLUMBLINE_TRUSTED_CA_FILE, value: /etc/plumbd/tls/ca.pem}
+            - {name: PLUMBLINE_PEER_CERT_FILE, value: /etc/plumbd/tls/peer.pem}
+            - {name: PLUMBLINE_PEER_KEY_FILE, value: /etc/plumbd/tls/peer.key}
+            - {name: PLUMBLINE_PEER_TRUSTED_CA_FILE, value: /etc/plumbd/tls/peer-ca.pem}
+            - {name: PLUMBCTL_SERVERS, value: "127.0.0.1:2379"}
+            - {name: PLUMBCTL_CACERT, value: /etc/plumbd/tls/ca.pem}
+            - {name: PLUMBCTL_CERT, value: /etc/plumbd/tls/pod.pem}
+            - {name: PLUMBCTL_KEY, value: /etc/plumbd/tls/pod.key}
           # No pod creates a cluster. One on an empty volume joins, rebuilds, or waits for this:
           #   kubectl exec plumbd-0 -- plumbd init --store=mvcc --no-bootstrap
           command:
@@ -98,23 +110,24 @@ spec:
               peers=plumbd-peers.$NAMESPACE.svc:2380
               members=1=plumbd-0.$peers,2=plumbd-1.$peers,3=plumbd-2.$peers
               [ "$node" -le 3 ] || members=$members,$node=$POD.$peers
-              exec plumbd replica --store=mvcc --no-bootstrap --node="$node" --peer="$members" --insecure \
+              exec plumbd replica --store=mvcc --no-bootstrap --node="$node" --peer="$members" \
                 --listen="$HOST:2379" --listen-peers="$HOST:2380" --memory-mib-max=512
           ports:
             - {name: clients, containerPort: 2379}
             - {name: peers, containerPort: 2380}
+          # A kubelet has no client certificate, so its own requests would fail the handshake.
           startupProbe:
-            httpGet: {path: /livez, port: clients}
+            exec: {command: [plumbctl, probe, /livez]}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 120
           livenessProbe:
-            httpGet: {path: /livez, port: clients}
+            exec: {command: [plumbctl, probe, /livez]}
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
             # A store at its quota must stay in reach of the clients that free space.
-            httpGet: {path: "/readyz?exclude=quota", port: clients}
+            exec: {command: [plumbctl, probe, "/readyz?exclude=quota"]}
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
@@ -127,6 +140,7 @@ spec:
               drop: [ALL]
           volumeMounts:
             - {name: data, mountPath: /data}
+            - {name: tls, mountPath: /etc/plumbd/tls, readOnly: true}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -80,6 +80,8 @@ replica::ReplicaOptions replica_options(const ServerOptions& options) {
   std::map<NodeId, replica::NodeAddresses> nodes;
   for (const auto& [node, member] : options.nodes) {
     if (member.joins_as == 0) result.members.push_back({ReplicaId(node), NodeId(node)});
+    // Only a store that exists has later members.
+    result.needs_confirmation = result.needs_confirmation || member.joins_as != 0;
     nodes[NodeId(node)] = {text_of(member.peers), text_of(member.data)};
   }
   if (nodes.size() > 1) result.listen_first = startup::kListenFirst;

@@ -47,7 +47,7 @@ void add_init_command(CLI::App& app) {
       ->footer(
           "Put `init` before the command of that node, and add --restore FILE to restore a "
           "backup:\n"
-          "  plumbd init controller --data /var/lib/plumbline --no-bootstrap\n"
+          "  plumbd init controller --data /var/lib/plumbline\n"
           "It prints the identity of the cluster, and exits. Then start all nodes.\n"
           "The cluster serves when a majority of the listed nodes has joined.")
       ->allow_extras();
@@ -70,10 +70,10 @@ std::vector<std::string> without_init(std::vector<std::string> words) {
 }
 
 Status check_bootstrap(const BootstrapFlags& flags, bool restores, bool lists_others) {
-  if (flags.is_init && lists_others && !flags.waits())
+  if (flags.is_init && restores && lists_others && !flags.waits())
     return invalid(
-        "with this command, the other nodes would create a second cluster; add --no-bootstrap here "
-        "and on each node");
+        "with this command, the other nodes would not join the restored cluster; add "
+        "--no-bootstrap here and on each node");
   if (!flags.is_init && flags.waits() && restores)
     return invalid(
         "--restore creates a cluster, which this node must not do at a start; run this command "

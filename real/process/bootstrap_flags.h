@@ -29,8 +29,8 @@ void add_init_command(CLI::App& app);
 // Turns `plumbd init COMMAND FLAGS` into the words that set BootstrapFlags::is_init for COMMAND.
 std::vector<std::string> without_init(std::vector<std::string> words);
 
-// `lists_others`: without BootstrapFlags::waits(), the other nodes of the command would create a
-// cluster too. Errors: kInvalid, with a line for the operator.
+// `lists_others`: without BootstrapFlags::waits(), the other nodes of the command start as first
+// members. Errors: kInvalid, with a line for the operator.
 Status check_bootstrap(const BootstrapFlags& flags, bool restores, bool lists_others);
 
 // Prints the identity alone on standard output, for scripts.

@@ -81,12 +81,21 @@ Status check_own_address(const Address& own, const Contacts& contacts) {
 
 Status ask_store(const Contacts& contacts, const tls::Options& own,
                  const std::vector<Address>& listens, Duration patience,
-                 const std::function<Status(Yield&, World&)>& attempt) {
-  return run_without_node(
-      {}, contacts, own, listens, [&](Yield& yield, const auto& outside, auto&) {
-        return startup::repeat_join(yield, outside.caller, patience, attempt,
-                                    std::bind_front(log_waiting, patience == startup::kWithoutEnd));
-      });
+                 const std::function<Status(Yield&, World&)>& attempt,
+                 const ServeMeanwhile& serve) {
+  const auto task = [&](Yield& yield, const auto& outside, std::shared_ptr<void>& kept) -> Status {
+    if (serve) {
+      const Result<std::shared_ptr<void>> served = serve(outside.listener);
+      if (!served) return served.error();
+      kept = *served;
+    }
+    return startup::repeat_join(yield, outside.caller, patience, attempt,
+                                std::bind_front(log_waiting, patience == startup::kWithoutEnd));
+  };
+  if (!serve) return run_without_node({}, contacts, own, listens, task);
+  const auto tls = tls::NodeTls::open(own, /*calls_servers=*/false, {});
+  if (!tls) return tls.error();
+  return run_without_node({.encryption = tls->encryption()}, contacts, own, listens, task);
 }
 
 startup::Plan plan_of(ReplicaSettings& settings) {
@@ -138,7 +147,8 @@ Status JoiningHost::run_outside(Purpose purpose, const Task& task) {
     listens = given_.options.other_client_addresses;
     listens.insert(listens.end(), {given_.options.client_address, given_.listen_peers});
   }
-  const Result<real::Encryption> own = given_.bootstrap.waits() ? encryption() : real::Encryption();
+  const bool meets_peers = given_.bootstrap.waits() || given_.bootstrap.is_init;
+  const Result<real::Encryption> own = meets_peers ? encryption() : real::Encryption();
   if (!own) return own.error();
   options.encryption = *own;
   Status done = run_without_node(std::move(options), contacts, given_.tls, listens, task);

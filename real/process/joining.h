@@ -27,10 +27,13 @@ Status check_own_address(const Address& own, const Contacts& contacts);
 
 // Runs `attempt` as a client, before the node has a world. After kRefused it is repeated, for up to
 // `patience`. First it checks that the node can listen at `listens`, because a member that never
-// starts would have to be removed by hand.
+// starts would have to be removed by hand. `serve` may open the node's port for clients meanwhile,
+// and returns what its tasks need.
+using ServeMeanwhile = std::function<Result<std::shared_ptr<void>>(World&)>;
 Status ask_store(const Contacts& contacts, const tls::Options& own,
                  const std::vector<Address>& listens, Duration patience,
-                 const std::function<Status(Yield&, World&)>& attempt);
+                 const std::function<Status(Yield&, World&)>& attempt,
+                 const ServeMeanwhile& serve = {});
 using startup::kJoinPatience;
 
 struct Joining {

@@ -103,7 +103,6 @@ replica::ReplicaOptions to_options(const ReplicaFlags& flags,
   options.self = ReplicaId(flags.replica == 0 ? flags.node : flags.replica);
   options.members = members;
   options.join = flags.join;
-  options.needs_all_founders = flags.require_all_founders;
   options.client_address = listen;
   options.raft.election_timeout = milliseconds(flags.election_timeout_ms);
   options.raft.silence_timeout = silence_timeout(flags);
@@ -173,10 +172,8 @@ void add_founder_flags(CLI::App& command, ReplicaFlags& flags) {
       ->envname("PLUMBLINE_JOIN");
   add("--replica", flags.replica,
       "with --join: the number that `plumbctl members add` gave to this member");
-  command
-      .add_flag("--require-all-founders", flags.require_all_founders,
-                "on an empty disk, begin a new store only together with all first members, not "
-                "with a majority of them")
+  command.add_flag("--require-all-founders")
+      ->description("has no effect, because that is the default")
       ->envname("PLUMBLINE_REQUIRE_ALL_FOUNDERS");
 }
 
@@ -354,6 +351,9 @@ Result<ReplicaSettings> understand(const ReplicaFlags& given) {
   replica::ReplicaOptions options = to_options(flags, *members, *listen);
   // No member of an earlier store can know a port that the kernel chooses.
   if (listen_peers->port != 0) options.listen_first = startup::kListenFirst;
+  // With an address for peers, the store may have grown. Without a list, the node cannot ask.
+  options.needs_confirmation =
+      listen_peers->port != 0 && (given.peers.empty() || given.has_default_peers);
   options.clients_max = flags.clients_max.value_or(default_clients_max(flags.memory_mib_max));
   return ReplicaSettings{
       .data = flags.data,

@@ -63,7 +63,6 @@ struct ReplicaFlags {
   // The command of a store has set these fields, and the operator has not.
   bool has_default_node = false;
   bool has_default_peers = false;
-  bool require_all_founders = false;
 
   // With TLS, guard_public_addresses() decides later.
   bool may_be_public() const { return insecure || tls.listens_with_tls(); }

@@ -347,10 +347,14 @@ Status check_may_init(const ReplicaSettings& settings) {
     return invalid(
         "a new cluster gets a new identity; replace --expect-cluster by --no-bootstrap here, and "
         "give the nodes the identity that this command prints");
-  if (settings.naming)
+  if (settings.naming && settings.backup)
     return invalid(
-        "a member with the flags or defaults of etcd bootstraps as in etcd; for `plumbd init`, add "
+        "a member with the flags or defaults of etcd restores at its start; for `plumbd init`, add "
         "--no-bootstrap, and use --data, --listen and --listen-peers");
+  if (settings.naming && settings.naming->membership.number() == 0)
+    return invalid(
+        "with these flags of etcd, a member waits for a running cluster; leave out --no-bootstrap, "
+        "--join-to and --initial-cluster-state");
   return {};
 }
 

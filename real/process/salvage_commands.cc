@@ -41,7 +41,7 @@ std::string start_command(const std::string& data, const directory::Owner& owner
   if (owner.cluster != 1) text += " --cluster-id " + std::to_string(owner.cluster);
   if (owner.replica && owner.replica.value != owner.node.value)
     text += " --join --replica " + std::to_string(owner.replica.value);
-  text += " --data " + data + " --peer " + node + "=HOST:PORT --listen HOST:PORT";
+  text += " --data " + data + " --peer " + node + "=HOST:PORT --listen HOST:PORT --no-bootstrap";
   return text + kind_named(owner.store).more_start_flags;
 }
 
@@ -175,7 +175,7 @@ Status open_and_run(const SalvageFlags& flags) {
     Status done = directory::confirm_cluster(Yield::never(), *view->place().store);
     if (done)
       print_now("The cluster in " + flags.data +
-                " now serves, whichever nodes are missing or call it.\n");
+                " is confirmed. It serves while a majority of its members runs.\n");
     return done;
   }
   const bool recovers = flags.command == SalvageFlags::Command::kRecover;
@@ -210,9 +210,9 @@ void add_salvage_commands(CLI::App& app, SalvageFlags& flags) {
                  "first take back the data that the node has set aside")
       ->needs("--accept-loss");
   add(SalvageFlags::Command::kConfirm, "confirm",
-      "Let a cluster serve that waits for its nodes, or that another one calls")
+      "Let a new cluster begin without its missing nodes, or one serve that another calls")
       ->get_option("DIRECTORY")
-      ->description("data directory of the node that refuses clients; it may run");
+      ->description("data directory of a node that waits or refuses clients; it may run");
 }
 
 Exit run_salvage(const SalvageFlags& flags) {

@@ -177,7 +177,15 @@ bool Advisee::start_listed(const Machine& waiting) {
 bool Advisee::carry_out_at(Machine* machine, const Advice& advice) {
   switch (advice.action) {
     case Action::kReachPeers:
+    case Action::kMeetOrConfirm:
     case Action::kInit: return false;  // read_logs() starts the members
+    case Action::kStopCreating:
+      for (Machine* const one : site_.in_service()) {
+        if (one->unit.peers.size() != 1) continue;
+        one->unit.peers.clear();
+        restart(*one);
+      }
+      break;
     case Action::kRepeatRecovery: return accept_loss({Action::kRecover, advice.node}, machine);
     case Action::kExpectCluster: machine->unit.expected = console_.judge.meant(); break;
     case Action::kConfirm:

@@ -9,6 +9,12 @@ namespace {
 constexpr Duration kAwaitAtMost = seconds(12);
 constexpr Duration kCloneRunsFor = seconds(5);
 
+// On an empty directory, such a node creates a cluster by itself.
+void list_only_itself(Machine& machine) {
+  machine.unit.node = NodeId(1);
+  machine.unit.peers = {{NodeId(1), {machine.unit.name, kPeerPort}}};
+}
+
 }  // namespace
 
 // Returns the list for --peer.
@@ -22,17 +28,32 @@ startup::Book Hands::prepare_site(std::size_t count, bool has_list) {
 
 void Hands::deploy(std::size_t count, bool has_list) {
   const startup::Book list = prepare_site(count, has_list);
+  const bool has_choice = !site_.uses_init && !site_.kind.is_ring();
+  const bool confirms = has_choice && draw_(3) == 0;
+  const bool inits = site_.uses_init || (has_choice && !confirms && (!has_list || draw_(2) == 0));
+  Machine& first = site_.machines.front();
   for (std::size_t i = 0; i < count; ++i) {
     Machine& machine = site_.machines[i];
+    if (confirms && i == (has_list ? count / 2 + 1 : 1)) confirm_and_await(first);
     enlist(machine);
     machine.unit.joins = !has_list && i > 0;
     if (has_list) machine.unit = {machine.unit.name, machine.id, list};
     machine.unit.no_bootstrap = site_.uses_init;
     machine.unit.joins |= site_.uses_init && !has_list;
-    if (site_.uses_init && i == 0) init(machine, nullptr);
+    if (inits && i == 0) init(machine, nullptr);
     site_.start(machine);
-    if (!has_list) await();
+    if (!has_list && (i > 0 || !confirms)) await();
   }
+  if (confirms && count <= (has_list ? 2 : 1)) confirm_and_await(first);
+  // So is the command of a first node whose cluster has grown under an earlier release.
+  if (has_choice && !has_list && draw_(3) != 0) list_only_itself(first);
+}
+
+void Hands::confirm_and_await(Machine& machine) {
+  console_.sleep(seconds(1) + up_to(seconds(4)));
+  site_.tell(machine, "the operator confirms its cluster");
+  if (Process* const own = site_.process_on(machine)) own->confirm();
+  await();
 }
 
 void Hands::deploy_listed(std::size_t count, bool has_list, std::size_t inits) {
@@ -212,6 +233,7 @@ void Hands::stage(Machine& machine) {
     init(machine, backup);
   } else {
     machine.unit.restore = backup;
+    list_only_itself(machine);
   }
   site_.start(machine);
   if (!console_.serves_apart(machine))

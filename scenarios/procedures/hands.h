@@ -44,6 +44,7 @@ class Hands {
   void rename(Machine& machine);
   void clone(const Machine& original);
   void await();
+  void confirm_and_await(Machine& machine);
   // Runs `plumbd init` with the flags of the machine. Returns whether that has succeeded.
   bool init(Machine& machine, std::shared_ptr<const Backup> backup, std::uint64_t share_of = 0);
   void init_by_mistake(Machine& machine);

@@ -46,8 +46,8 @@ std::uint64_t Judge::admit(const Process* process) {
     } else if (of_new_store_ && (restored_.contains(store) || any_has(&Process::is_on_purpose))) {
       keys_[store] = *of_new_store_;
     } else if (!site_.uses_init && !any_has(&Process::has_ignored_survivor) &&
-               (any_has(&Process::began_empty) || founded_empty_.contains(store))) {
-      // The limit that docs/operating/lost-disks.md states.
+               (any_has(&Process::may_have_founded) || founded_empty_.contains(store))) {
+      // The limit that docs/operating/bootstrap.md states.
       site_.simulation.trace().reached(kFoundedAlone);
       unreached_.insert(store);
     }
@@ -117,7 +117,7 @@ void Judge::watch() {
   for (const Machine& machine : site_.machines) {
     const Process* const own = site_.process_on(machine);
     watch_outside(machine);
-    if (own != nullptr && own->began_empty() && !own->has_ignored_survivor())
+    if (own != nullptr && own->may_have_founded() && !own->has_ignored_survivor())
       founded_empty_.insert(own->store());
     const auto calls_it = [&](const Process* other) {
       return other->store() == present_ && other->has_quorum() && other->counts(own->node()) &&

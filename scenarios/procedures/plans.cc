@@ -56,8 +56,14 @@ class Manual {
       }
     }
     add(first(), {Kind::kCutPower});
-    // The machine that has lost its disk boots first.
-    if (draw_(3) != 0) add(first(), {Kind::kEmpty, Kind::kStart, Kind::kAwait});
+    // The machine that has lost its disk boots first, or a majority does without its volumes.
+    const std::size_t mishap = draw_(6);
+    if (mishap > 1) add(first(), {Kind::kEmpty, Kind::kStart, Kind::kAwait});
+    if (mishap == 1) {
+      for (std::size_t i = 0; 2 * i <= all_.size(); ++i)
+        plan_.push_back({.kind = Kind::kStart, .machine = all_[i], .lacks_volume = true});
+      add(first(), {Kind::kAwait});
+    }
     add(all_, {Kind::kStart});
     return plan_;
   }

@@ -73,6 +73,15 @@ void Process::note_survivors() {
   }
 }
 
+bool Process::may_have_founded() const {
+  if (!machine_.began_empty) return false;
+  // A node of a ring with a discovery lists only itself.
+  if (unit_.restore || site_.discovery != nullptr || unit_.peers.size() == 1) return true;
+  return !unit_.peers.empty() && std::ranges::all_of(unit_.peers, [this](const auto& listed) {
+    return site_.machines.at(listed.first.value - 1).began_empty;
+  });
+}
+
 bool Process::has_ignored_survivor() const {
   return std::ranges::any_of(site_.processes(), [this](const Process* other) {
     return survivors_.contains(other->life()) && other->store() != store();

@@ -36,8 +36,9 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
   virtual std::uint64_t rival() const { return 0; }
   // It has an address for the other's number, and that leads to the other.
   bool calls(const Process& other) const;
-  // The machine has started as an empty founder during this procedure.
-  bool began_empty() const { return machine_.began_empty; }
+  // By the manual, its start during this procedure may have created a store: the command has
+  // --restore, or it lists nodes that have all started empty.
+  bool may_have_founded() const;
   // It has begun as an empty founder, and a member that could have told it better still runs.
   bool has_ignored_survivor() const;
   // `plumbd confirm`, beside the running node.

@@ -68,6 +68,7 @@ class RaftProcess final : public Process, private startup::Host {
     options_.log.segment_bytes = 64 << 10;
     options_.client_address = machine().clients;
     options_.listen_first = startup::kListenFirst;
+    options_.needs_confirmation = unit().peers.empty();
     options_.notice = notices();
     options_.advised = advice();
     options_.log.many_groups = is_init() && site_.kind.has_partitions();
@@ -82,14 +83,19 @@ class RaftProcess final : public Process, private startup::Host {
 
   // A list keeps the address of a machine that was given to another cluster. With the commands of
   // 0.4.0, that is safe only for a node with data. If no other machine is left, it keeps theirs
-  // too: a list with only the other cluster would tell an empty node to join that.
+  // too: a list with only the other cluster would tell an empty node to join that. So would a list
+  // whose other machines are all empty, because that is how a cluster of one node grows.
   std::vector<Address> contacts() const {
     const bool is_outdated = !is_init() && (unit().no_bootstrap || owner().node) &&
                              std::ranges::any_of(site_.machines, &Machine::is_staging);
     const bool is_last = site_.in_service().size() == 1;
+    const bool has_data = std::ranges::any_of(site_.in_service(), [this](const Machine* one) {
+      return !site_.simulation.disk(one->id).names().empty();
+    });
     std::vector<Address> servers;
     for (const Machine& one : site_.machines) {
-      if (one.is_in_service || (is_outdated && (one.is_staging || (is_last && one.node))))
+      if (one.is_in_service ||
+          (is_outdated && ((one.is_staging && has_data) || (is_last && one.node))))
         servers.push_back(one.clients);
     }
     if (servers.empty()) servers.push_back(machine().clients);

@@ -135,6 +135,10 @@ class Cluster(Place):
     def start(self, *numbers, **options):
         return [node.await_ready() for node in self.launch(*numbers, **options)]
 
+    def confirm(self, number):
+        """Lets the nodes that run create their cluster without the other members."""
+        insist(self.plumbd, "confirm", self[number].data)
+
     def kill(self, *numbers):
         """Kills these nodes, or all, at the same time."""
         processes = [self[number].process for number in numbers or self.running()]

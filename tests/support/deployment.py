@@ -82,7 +82,7 @@ class Deployment(Site):
             discovery = self.spawn(self.programs / "plumbd", "discovery", "--insecure",
                                    f"--listen={DISCOVERY}", "--log-level=error")
             assert discovery.stdout.readline().startswith(b"ready: ")
-        if self.naming == "join-to":
+        if self.naming in ("join-to", "grown"):
             self.nodes[1].follow("systemctl start plumbd-init@one")
         for machine in self:
             machine.follow("systemctl start plumbd@one")

@@ -44,14 +44,26 @@ class Store(Place):
             self.nodes[DISCOVERY].execute(self.programs / "plumbd", "discovery",
                                           f"--listen={self.address(DISCOVERY)}").await_ready()
 
-    def launch_first(self, *flags, data=None):
+    def first_flags(self):
         """A ring that is to grow needs a discovery."""
-        if self.kind == "ring":
-            self.start_discovery()
-            flags += ("--node=1", f"--discovery={self.address(DISCOVERY)}")
-        return self.launch(1, *flags, data=data)
+        if self.kind != "ring":
+            return ()
+        self.start_discovery()
+        return ("--node=1", f"--discovery={self.address(DISCOVERY)}")
+
+    def launch_first(self, *flags, data=None):
+        return self.launch(1, *flags, *self.first_flags(), data=data)
+
+    def init_first(self, *flags, data=None):
+        words = self.command(1, *flags, *self.first_flags(), data=data)
+        done = self.plumbd("init", *words, text=True)
+        assert done.returncode == 0, done.stderr
 
     def found(self, *flags, data=None):
+        """Starts node 1, after `plumbd init` if it has neither data nor a backup."""
+        restores = any(str(flag).startswith("--restore") for flag in flags)
+        if not restores and not (self.path / (data or "n1") / "store").exists():
+            self.init_first(*flags, data=data)
         self.launch_first(*flags, data=data).await_ready()
         return self.await_members(1)
 

@@ -23,6 +23,12 @@ class SlippingStore(Store):
         self.load(PAIRS)
         return self
 
+    def launch_alone(self, peer=1):
+        """Node 1 lists only itself, so it creates a cluster on an empty directory."""
+        words = self.command(1, *(self.first_flags() or ["--node=1"]), f"--peer=1={self.peer(1)}")
+        words = [word.replace(self.peer(1), self.peer(peer)) for word in words]
+        return self.nodes[1].execute(self.programs / "plumbd", *words)
+
     def again(self, n):
         """Starts the node with its last command."""
         return self.nodes[n].execute(*self.nodes[n].process.args)

@@ -3,7 +3,7 @@
 namespace plumbline::witness {
 
 void Founding::receive(NodeId from, const Stamp& stamp) {
-  answered_.insert(from);
+  has_store_[from] = static_cast<bool>(stamp.identity);
   const bool counts_this_node = stamp.identity && stamp.seat;
   // The only first member cannot be late, because no store begins without it.
   is_late_ = is_late_ || (counts_this_node && !options_.others.empty());
@@ -15,25 +15,27 @@ void Founding::receive(NodeId from, const Stamp& stamp) {
 }
 
 void Founding::receive_unstamped(NodeId from) {
-  answered_.insert(from);
+  has_store_[from] = false;
   is_late_ = is_late_ || !options_.others.empty();
 }
 
 std::set<NodeId> Founding::awaited(const std::set<NodeId>& greeted) const {
-  const auto has_answered = [this](NodeId node) { return answered_.contains(node); };
   std::set<NodeId> nodes = options_.others;
-  std::erase_if(nodes, has_answered);
-  // A majority of the first members is enough. This node is one of them.
-  if (!options_.needs_all && 2 * nodes.size() <= options_.others.size()) nodes.clear();
-  nodes.insert(greeted.begin(), greeted.end());
-  std::erase_if(nodes, has_answered);
+  std::erase_if(nodes,
+                [this](NodeId one) { return has_store_.contains(one) && !has_store_.at(one); });
+  // This node is one of the majority.
+  if (is_confirmed_ && 2 * nodes.size() <= options_.others.size()) nodes.clear();
+  for (const NodeId node : greeted) {
+    if (!has_store_.contains(node)) nodes.insert(node);
+  }
   // A node that knows of an existing store holds back the vote even after its answer.
   nodes.insert(know_store_.begin(), know_store_.end());
   return nodes;
 }
 
 bool Founding::may_vote(Instant now, const std::set<NodeId>& greeted) const {
-  return is_late_ || (now >= options_.listens_until && awaited(greeted).empty());
+  if (is_late_) return true;
+  return now >= options_.listens_until && !lacks_confirmation() && awaited(greeted).empty();
 }
 
 }  // namespace plumbline::witness

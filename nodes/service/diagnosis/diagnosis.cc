@@ -165,12 +165,13 @@ class Doctor {
     return {Action::kRecover, best().data == Data::kWhole ? best().node : NodeId()};
   }
 
-  Advice do_without(NodeId gone) const {
+  std::optional<Advice> do_without(NodeId gone) const {
+    if (best().waits_to_found) return std::nullopt;
     if (!best().is_of_ring) return side_.has_quorum ? Advice{Action::kRemove, gone} : last_resort();
     // A refill may need the answers of all owners, and a removal waits for the refill.
     if (std::ranges::count(reports_, Data::kFilling, &Report::data) == 0)
-      return {Action::kRemove, gone};
-    return {Action::kStartEmpty, gone, "--node " + std::to_string(gone.value)};
+      return Advice{Action::kRemove, gone};
+    return Advice{Action::kStartEmpty, gone, "--node " + std::to_string(gone.value)};
   }
 
   // Another process has its number, and is the one that the members work with.
@@ -205,11 +206,14 @@ class Doctor {
   Advice way_back(const Report& stray) const {
     if (side_of(stray.store).has_nothing()) return {Action::kUndoInit, stray.node};
     if (!is_member(stray.node) || has_double(stray)) return {Action::kStop, stray.node};
-    // No member calls it at its present address, so an empty node would found a store again.
-    const bool is_unknown = !best().addresses.empty() && !best().addresses.contains(stray.node);
-    if (is_unknown || (!stray.is_of_ring && side_.has_quorum && misses(best(), stray)))
-      return {Action::kJoinAgain, stray.node, best().server};
+    if (is_out_of_sight(stray)) return {Action::kJoinAgain, stray.node, best().server};
     return {Action::kStartEmpty, stray.node};
+  }
+
+  // No member calls it at its present address, so it does not find the store by itself.
+  bool is_out_of_sight(const Report& stray) const {
+    const bool is_unknown = !best().addresses.empty() && !best().addresses.contains(stray.node);
+    return is_unknown || (!stray.is_of_ring && side_.has_quorum && misses(best(), stray));
   }
 
   void examine(const Report& one) {
@@ -237,6 +241,8 @@ class Doctor {
       // A copy of the only member needs no other node to serve.
       if (one.has_quorum && one.members.size() == 1) result_.is_one = false;
       find("runs a second time, at " + one.server, Action::kStop);
+    } else if (one.waits_to_found && (result_.store == 0 || one.members.size() == 1)) {
+      examine_founder(one);
     } else if (const Report* const caller = find_misled(one)) {
       find("is at " + one.addresses.at(one.node) + ", but " + name_of(caller->node) +
                " calls it at " + caller->addresses.at(one.node),
@@ -246,6 +252,13 @@ class Doctor {
     } else {
       examine_data(one);
     }
+  }
+
+  void examine_founder(const Report& one) {
+    if (result_.store != 0 && !is_out_of_sight(one)) return examine_data(one);
+    add({name_of(one.node) + " has an empty directory, and waits to create a cluster", one.server,
+         result_.store == 0 ? Advice{Action::kMeetOrConfirm, one.node}
+                            : Advice{Action::kJoinAgain, one.node, best().server}});
   }
 
   void examine_data(const Report& one) {

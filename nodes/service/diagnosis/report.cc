@@ -55,6 +55,7 @@ Report report_of(std::string server, const wire::Status& status) {
   report.needs_identity = status.needs_identity();
   report.may_have_cluster = status.may_have_cluster();
   report.awaited = status.awaited();
+  report.waits_to_found = status.waits_to_found();
   return report;
 }
 

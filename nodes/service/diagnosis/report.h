@@ -55,6 +55,7 @@ struct Report {
   bool may_have_cluster = false;  // a peer answers it
   // What its new cluster waits for, as the rest of a sentence; empty: it serves.
   std::string awaited = {};
+  bool waits_to_found = false;  // it is an empty first member, and does not vote yet
 };
 
 Report report_of(std::string server, const wire::Status& status);

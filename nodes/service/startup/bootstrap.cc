@@ -79,7 +79,7 @@ Status join_or_wait(Plan& plan, Host& host, Yield& yield, const Host::Outside& o
   if (plan.join.waits) {
     kept = port = std::make_shared<WaitingPort>(outside.listener, plan.join.store, plan.join.node,
                                                 plan.book.at(options.log.identity.node));
-    if (Status opened = port->open(options); !opened) return opened;
+    if (Status opened = port->open(options, plan.join.servers); !opened) return opened;
     wire::Status first = port->status();
     first.clear_waits_for();
     host.leave_status(first);
@@ -181,19 +181,24 @@ Status find_cluster(Plan& plan, Host& host) {
 }
 
 Result<std::uint64_t> create_cluster(Plan& plan, Host& host) {
-  const Error is_used{Errc::kInvalid,
-                      "data directory " + plan.directory +
-                          " has a cluster already; start the node, or name an empty directory"};
+  const Error is_used{
+      Errc::kInvalid,
+      "data directory " + plan.directory +
+          " has a cluster already, or a node has begun to create one there; start the node, and "
+          "use `plumbd confirm` if it waits, or name an empty directory"};
   const directory::Contents found = host.read_directory().value_or(directory::Contents());
   if (found.has_log && !found.is_unfinished) return is_used;
   if (const Status alone = ask_contacts(plan, host, Aim::kRuleOutCluster); !alone)
     return alone.error().advice ? refuse_init(alone.error().detail) : alone.error();
-  if (const std::optional<wire::Status> node = host.read_waiting_status()) {
+  const std::optional<wire::Status> node = host.read_waiting_status();
+  if (node) {
     if (const Status followed = follow_waiting_node(plan, *node); !followed)
       return followed.error();
   }
   replica::ReplicaOptions& options = plan.options;
-  options.members = {{options.self, options.log.identity.node}};
+  // Nodes with such a command join. With any other, they start as first members.
+  if (node || plan.join.waits || !plan.join.servers.empty() || options.join)
+    options.members = {{options.self, options.log.identity.node}};
   options.join = false;
   const Result<Host::Ports> ports = host.open();
   if (!ports) return ports.error();

@@ -26,6 +26,15 @@ std::map<std::uint64_t, Contact> by_cluster(const std::vector<Contact>& contacts
   return clusters;
 }
 
+bool grows_to(const Contact& cluster, const std::vector<Contact>& contacts) {
+  const auto is_member = [](const Contact& one) { return one.cluster != 0; };
+  const auto takes_part = [&](const Contact& one) {
+    return is_member(one) || (one.is_waiting && one.knows.contains(cluster.address));
+  };
+  return std::ranges::all_of(contacts, takes_part) &&
+         std::cmp_greater_equal(std::ranges::count_if(contacts, is_member), cluster.members);
+}
+
 }  // namespace
 
 Result<std::uint64_t> choose_cluster(const std::vector<Contact>& contacts, std::uint64_t expected,
@@ -46,7 +55,7 @@ Result<std::uint64_t> choose_cluster(const std::vector<Contact>& contacts, std::
     return seating.front()->cluster;
   if (clusters.size() > 1) return doubt(found);
   const Contact& only = clusters.begin()->second;
-  if (!is_cautious) return only.cluster;
+  if (!is_cautious || grows_to(only, contacts)) return only.cluster;
   std::size_t unknown = 0;
   for (const Contact& one : contacts) {
     if (one.cluster != 0 || only.knows.contains(one.address)) continue;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -18,13 +19,16 @@ struct Contact {
   bool has_leader = false;
   bool has_seat = false;             // its cluster has a member at the address of the empty node
   std::set<std::string> knows = {};  // the addresses of its members, and those in its own command
+  std::size_t members = 0;           // of its cluster
+  bool is_waiting = false;           // it is empty, and waits to join a cluster
 };
 
 // Returns `expected` if that is given and has answered. Otherwise the node's own cluster is the
 // only one that answers, or the only one with a seat for it. Zero: no cluster has answered.
 //
 // Its own cluster may be down, or lack its volumes. So if the node `is_cautious`, it becomes a new
-// member only of a cluster that knows most of the contacts. Errors: kRefused.
+// member only of a cluster that knows most of the contacts, or that grows to them: all its members
+// are contacts, and all other contacts wait to join it too. Errors: kRefused.
 Result<std::uint64_t> choose_cluster(const std::vector<Contact>& contacts, std::uint64_t expected,
                                      bool is_cautious);
 

@@ -112,7 +112,8 @@ void Introductions::send_own(NodeId peer, wire::PeerMessage message) {
   message.set_replica(announced.replica.value);
   message.set_group_identity(announced.identity.value);
   message.set_peer_address(announced.address);
-  *message.mutable_origin() = origin_.origin();
+  // Without an identity, the origin is that of a store which the first members are to found.
+  if (announced.identity || !group_->options().join) *message.mutable_origin() = origin_.origin();
   message.set_rival(origin_.own_rival());
   for (const auto& [node, address] : finder_.moved()) {
     wire::NodeAddresses& moved = *message.add_moved();

@@ -148,13 +148,18 @@ class GroupJoin {
       } else if (one.cluster() != 0) {
         found =
             "the cluster " + hex16(one.cluster()) + " runs already, with a node at " + one.address;
-      } else if (one.status && one.status->role() != "waiting") {
+      } else if (one.status && !waits_like_this_node(*one.status)) {
         found = "the node at " + one.address + " belongs to a cluster, or is about to create one";
       }
       if (!found.empty())
         return Error{.code = Errc::kRefused, .detail = found, .advice = AdviceAction::kReachPeers};
     }
     return {};
+  }
+
+  bool waits_like_this_node(const wire::Status& status) const {
+    const bool is_first_member = !request_.waits && request_.servers.empty();
+    return status.role() == "waiting" || (is_first_member && status.waits_to_found());
   }
 
   void note_contact(const wire::Status& status) {
@@ -178,6 +183,8 @@ class GroupJoin {
     contact.cluster = server.cluster();
     contact.has_leader = status.leader() != 0;
     contact.has_seat = find_seat(status).has_value();
+    contact.is_waiting = status.role() == "waiting";
+    contact.members = members_in(status).size();
     contact.knows = {status.join_to().begin(), status.join_to().end()};
     for (const wire::NodeAddresses& one : status.nodes())
       contact.knows.insert({one.for_nodes(), one.for_clients()});
@@ -269,6 +276,13 @@ class GroupJoin {
   }
 
   Status add_member(Yield& yield, World& world) {
+    // After the loss of its disk, that member would not know that there are others to ask.
+    if (leader_.founds_alone() && members_in(leader_).size() == 1) {
+      return Error{.code = Errc::kRefused,
+                   .detail = "its only member, at " + address_ +
+                             ", would create a second cluster if it lost its disk",
+                   .advice = AdviceAction::kStopCreating};
+    }
     std::uint32_t number = leader_.members().next_id();
     for (const wire::Member& member : members_in(leader_)) {
       if (member.node() == request_.node.value) {

@@ -90,6 +90,8 @@ replica::ReplicaOptions Member::complete_options(ReplicaId recorded) {
   PLUMB_ASSERT(options.join || !plan_.join.waits, "this node must not create a cluster");
   options.describe = [this](wire::Status& status) {
     status.set_joined_store(plan_.options.joined_store.value);
+    const replica::ReplicaOptions& given = plan_.options;
+    status.set_founds_alone(!given.join && given.members.size() == 1 && !given.needs_confirmation);
     for (const Address& one : plan_.join.servers) status.add_join_to(text_of(one));
     if (plan_.options.describe) plan_.options.describe(status);
   };

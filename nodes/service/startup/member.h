@@ -112,9 +112,10 @@ directory::ListedNodes listed_by(const Plan& plan);
 // Step 1 alone. It returns at once for a node that may create a cluster.
 Status find_cluster(Plan& plan, Host& host);
 
-// `plumbd init`: writes a new cluster into the empty directory, with this node as its only member
-// and with the plan's backup, if any. Returns its identity. After an error, the directory is as
-// before. If a node waits on the directory, its number and what it has found count too.
+// `plumbd init`: writes a new cluster into the empty directory, with the plan's backup, if any. If
+// the other nodes are to join, this node is its only member. Returns its identity. After an error,
+// the directory is as before. If a node waits on the directory, its number and what it has found
+// count too. REQUIRES: with a backup, the plan has no other first members.
 Result<std::uint64_t> create_cluster(Plan& plan, Host& host);
 
 }  // namespace plumbline::startup

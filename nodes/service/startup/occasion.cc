@@ -157,7 +157,12 @@ class Preparation {
       const bool founds = is_empty_ && !options_.join;
       origin.set_cause(founds ? wire::Origin::BY_DEFAULT : wire::Origin::UNKNOWN);
       origin.clear_since();
-      if (options_.joined_store) origin = occasion_.joined;
+      replica::clear_listed(origin);
+      // A node that restarts within its process may have joined long ago, when the cluster was new.
+      if (options_.joined_store) {
+        const bool knows_it = file_.store() == options_.joined_store.value;
+        origin = knows_it ? join_origins(file_.origin(), occasion_.joined) : occasion_.joined;
+      }
     }
     if (origin.cause() != wire::Origin::UNKNOWN && origin.since() == 0) {
       origin.set_since(world_.clock.wall().ns);

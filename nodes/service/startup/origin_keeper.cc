@@ -57,8 +57,27 @@ std::uint64_t OriginKeeper::rival() const {
 }
 
 std::optional<std::string> OriginKeeper::refusal() const {
-  if (rival() == 0) return std::nullopt;
-  return "this node " + directory::describe_rival(rival(), world_.self, {});
+  if (rival() != 0) return "this node " + directory::describe_rival(rival(), world_.self, {});
+  if (!is_misplaced()) return std::nullopt;
+  return "this node refuses clients, because most of its peers belong to another store than its "
+         "data; correct the data directory or the addresses of the node that is in the wrong place";
+}
+
+void OriginKeeper::note_store(NodeId node, raft::GroupIdentity store) {
+  if (store && (has_other_store_.contains(node) || has_other_store_.size() < raft::kMembersMax))
+    has_other_store_[node] = group_->is_other_store(store.value);
+}
+
+// Local reads need no peer, so they would return the data of the wrong store. This lasts when the
+// peers fall silent. A store that has a leader is in the right place, whoever calls it.
+bool OriginKeeper::is_misplaced() const {
+  if (group_ == nullptr || group_->core() == nullptr || group_->core()->leader()) return false;
+  const auto others = std::ranges::count_if(has_other_store_, [](auto one) { return one.second; });
+  return 2 * others > std::ssize(has_other_store_) + 1;
+}
+
+bool OriginKeeper::waits_to_found() const {
+  return !group_->identity() && origin().cause() == wire::Origin::BY_DEFAULT;
 }
 
 std::optional<std::string> OriginKeeper::find_awaited() const {
@@ -92,12 +111,19 @@ void OriginKeeper::describe(wire::Status& status) const {
 
 void OriginKeeper::receive(NodeId from, raft::GroupIdentity store, const wire::Origin& origin,
                            std::uint64_t rival) {
+  note_store(from, store);
   if (group_->is_other_store(store.value)) {
     if (strangers_.size() < raft::kMembersMax)
       strangers_[from] = {store, origin, world_.clock.now()};
     return;
   }
-  if (!store || !group_->identity()) return;
+  // The operator confirms a new store at one of its first members.
+  if (!store && origin.cause() == wire::Origin::BY_COMMAND && waits_to_found() &&
+      std::ranges::count(group_->options().members, from, &replica::Member::node) != 0) {
+    file_.mutable_origin()->set_cause(wire::Origin::BY_COMMAND);
+    return save();
+  }
+  if (!store || !(group_->identity() || store == group_->options().joined_store)) return;
   rivals_of_members_.erase(from);
   if (rival != 0) rivals_of_members_[from].claim(rival, world_.clock.now());
   const wire::Origin joined = join_origins(file_.origin(), origin);
@@ -107,6 +133,12 @@ void OriginKeeper::receive(NodeId from, raft::GroupIdentity store, const wire::O
 }
 
 bool OriginKeeper::admit(NodeId from, BytesView payload) {
+  // The node opens its port when its peers have answered, which is before they introduce
+  // themselves.
+  if (group_->core() != nullptr && !group_->core()->leader()) {
+    BytesView rest = payload;
+    note_store(from, replica::take_stamp(rest).value_or(witness::Stamp()).identity);
+  }
   // A store that has no leader does no harm. Its directory may only be in the wrong machine.
   if (!has_served_ || file_.created_at() == 0 || !is_stranger(from)) return true;
   const witness::Stamp stamp = replica::take_stamp(payload).value_or(witness::Stamp());
@@ -119,7 +151,9 @@ bool OriginKeeper::admit(NodeId from, BytesView payload) {
 }
 
 void OriginKeeper::tick() {
-  if (group_->core() == nullptr || !group_->identity()) return;
+  if (group_->core() == nullptr) return;
+  if (waits_to_found()) look_for_confirmation();
+  if (!group_->identity()) return;
   has_served_ = has_served_ || group_->core()->leader();
   report_removal();
   watch_rivals();
@@ -144,6 +178,10 @@ void OriginKeeper::watch_rivals() {
   world_.trace.reached(kGivesWay);
   if (!refused)
     group_->notice(directory::describe_rival(rival(), world_.self, group_->options().advised));
+  look_for_confirmation();
+}
+
+void OriginKeeper::look_for_confirmation() {
   world_.tasks.spawn("look for confirmation", [this](Yield& yield) {
     if (!directory::is_confirmed(yield, world_.disk)) return;
     file_.mutable_origin()->set_cause(wire::Origin::BY_COMMAND);

@@ -56,6 +56,10 @@ class OriginKeeper {
   // Of any member.
   std::uint64_t rival() const;
   std::optional<std::string> find_awaited() const;
+  bool waits_to_found() const;
+  void note_store(NodeId node, raft::GroupIdentity store);
+  bool is_misplaced() const;
+  void look_for_confirmation();
   void watch_rivals();
   void watch_listed();
   void save();
@@ -64,7 +68,8 @@ class OriginKeeper {
   World& world_;
   wire::OriginFile file_;
   const replica::Group* group_ = nullptr;
-  std::map<NodeId, Stranger> strangers_;  // a member may have the same number
+  std::map<NodeId, Stranger> strangers_;    // a member may have the same number
+  std::map<NodeId, bool> has_other_store_;  // by the last message of each node that has a store
   directory::Rival rival_;
   std::map<NodeId, directory::Rival> rivals_of_members_;
   bool has_served_ = false;  // since this start

@@ -26,12 +26,14 @@ WaitingPort::WaitingPort(World& world, const std::string& store, NodeId node,
   front_.hold_while(why, {});
 }
 
-Status WaitingPort::open(const replica::ReplicaOptions& options) {
+Status WaitingPort::open(const replica::ReplicaOptions& options,
+                         const std::vector<Address>& join_to) {
   auto listener = world_.streams.listen(options.client_address);
   if (!listener) return listener.error();
   listener_ = std::move(*listener);
   status_.set_latest_protocol(options.protocol);
   status_.set_cluster(options.log.identity.cluster);
+  for (const Address& one : join_to) status_.add_join_to(text_of(one));
   clients_ = std::make_shared<Clients>(Clients::Limits{.connections = options.clients_max},
                                        options.notice);
   accepting_ = world_.tasks.spawn("accept", [this](Yield& yield) {

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "nodes/fiber/accept.h"
 #include "nodes/replica/options.h"
@@ -16,7 +17,7 @@ class WaitingPort {
   // `for_peers` is the node's own address. `node` is zero if the cluster is to choose the number.
   WaitingPort(World& world, const std::string& store, NodeId node, const Address& for_peers);
 
-  Status open(const replica::ReplicaOptions& options);
+  Status open(const replica::ReplicaOptions& options, const std::vector<Address>& join_to);
   void set_reason(const Error& why);
   const wire::Status& status() const { return status_; }
   // The address is free afterwards.

@@ -128,7 +128,7 @@ std::vector<std::pair<std::string, std::string>> first_commands() {
        "serves typed values by HTTP on 127.0.0.1:8080, with a console at /kv-store"},
       {"plumbd replica --store mvcc", "serves etcd's clients on 127.0.0.1:2379"},
       {"plumbd replica",
-       "begins a replicated map for plumbctl on 127.0.0.1:8001; more nodes come with --join-to"}};
+       "begins a replicated map for plumbctl on 127.0.0.1:8001; for several nodes, add --peer"}};
 }
 
 }  // namespace plumbline::process

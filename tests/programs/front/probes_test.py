@@ -175,14 +175,11 @@ class EachProcess:
 class Map(EachProcess, unittest.TestCase):
     kind = "map"
 
-    def test_a_common_flag_chooses_a_store_only_if_nothing_else_does(self):
+    def test_a_common_flag_chooses_no_store(self):
         for flag in "--log-level=warn", "--memory-mib-max=256":
-            for store, is_mvcc in ((), True), (["--store=map"], False):
+            for store, is_mvcc in ((), False), (["--store=mvcc"], True):
                 self.start(flag, *store)
-                self.assertEqual("makes an MVCC store" in self.node.log(), is_mvcc)
                 self.node.stop()
-                self.nodes.flags = ()
-                self.node.start(flag).stop()
                 self.assertEqual((self.node.data / "store/mvcc").exists(), is_mvcc)
 
     def test_a_foreign_name_gets_probes_but_no_metrics(self):

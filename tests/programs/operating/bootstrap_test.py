@@ -1,4 +1,4 @@
-"""Only `plumbd init` creates a cluster: bootstrap_test.py PROGRAMS."""
+"""With --no-bootstrap, only `plumbd init` creates a cluster: bootstrap_test.py PROGRAMS."""
 
 import shutil
 import unittest
@@ -107,9 +107,11 @@ class Map(EachStore, WithJoinTo, WithDoubts, unittest.TestCase):
     def test_a_wrong_init_writes_nothing(self):
         for words, reason in (
                 ("contoller", "contoller is no command"),
-                ("--store=mvcc", "add --no-bootstrap"),
+                ("--name=a --initial-cluster=a=http://localhost:1,b=http://localhost:2"
+                 " --no-bootstrap", "leave out --no-bootstrap"),
                 (f"--expect-cluster={'1' * 16}", "gets a new identity"),
-                ("ring --node=1 --peer=1=localhost:1,2=localhost:2", "add --no-bootstrap")):
+                ("ring --node=1 --peer=1=localhost:1,2=localhost:2 --restore=file",
+                 "add --no-bootstrap")):
             done = self.store.plumbd("init", *words.split(), "--data=new", text=True)
             self.assertEqual((done.returncode, reason in done.stderr), (2, True), done.stderr)
             self.assertFalse((self.store.path / "new").exists())

@@ -151,6 +151,7 @@ class Healing(unittest.TestCase):
     def test_late_founder_keeps_its_number(self):
         with CheckedCluster("map") as nodes:
             nodes.launch(1, 2)
+            nodes.confirm(1)
             nodes.fill("first")
             until(lambda: nodes.json("status")[1]["members"][0].get("protocol") == 2)
             nodes.launch(3)

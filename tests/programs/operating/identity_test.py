@@ -77,6 +77,7 @@ class Stores(unittest.TestCase):
         store.start(1, 2)[0].await_line("bootstraps no store", "node 3")
         store[3].stop()
         store.start(1, 2)
+        store.confirm(1)
         store.fill("here", 20, nodes=(1, 2))
         store[3].launch()
         store.check("here", 20)
@@ -91,6 +92,7 @@ class Stores(unittest.TestCase):
     def test_a_node_with_the_number_of_another_one(self):
         store = self.enterContext(Map())
         store.start(1, 2)
+        store.confirm(1)
         store.fill("here", 5)
         store[3].start("--listen-peers", store.peer(3), node=1)
         store[3].await_line("refuses node 2, which has this node's address for node 3")
@@ -103,6 +105,7 @@ class Stores(unittest.TestCase):
     def test_each_change_has_one_line(self):
         store = self.enterContext(Map())
         store.start(1, 2)
+        store.confirm(1)
         (unreachable,) = store[1].await_line("warning plumbd: node 1 cannot reach node 3: ")
         self.assertRegex(unreachable, r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z warning ")
         self.assertIn(f"{store.peer(3)}: Connection refused", unreachable)

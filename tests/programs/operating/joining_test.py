@@ -66,6 +66,7 @@ class Joining(unittest.TestCase):
         join = f"--join-to={store.address(1)}"
         listen, peers = f"--listen={store.address(2)}", f"--listen-peers={store.peer(2)}"
         token = "--admin-token-file=secret"
+        insist(store.plumbd, "init", *store.command(2, data="alone"))
         store.launch(2, data="alone").await_ready()
         store.do("put", "own", "key", f"--servers={store.address(2)}")
         store.nodes[2].stop()
@@ -109,6 +110,7 @@ class Joining(unittest.TestCase):
                           *PATIENT_ETCDCTL, *words, text=True).stdout
 
         launch(1).await_ready()
+        launch(1, "--no-bootstrap").await_ready()
         etcdctl("user", "add", "root:password")
         etcdctl("auth", "enable")
         join = f"--join-to=http://{store.address(1)}"

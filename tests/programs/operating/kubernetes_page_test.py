@@ -2,7 +2,7 @@
 
 A pod is a Machine, and the class Kubectl stands in for kubectl and the kubelet."""
 
-import contextlib
+import http.client
 import itertools
 import shlex
 import shutil
@@ -15,17 +15,6 @@ from support.pages import scripts_in, section, steps_in
 
 FOLDER = ROOT / "packaging/kubernetes"
 PAGE = "kubernetes.md"
-
-
-def merged(base, patch):
-    """A strategic merge: null deletes, and lists of objects are merged by name."""
-    if isinstance(base, list) and isinstance(patch[0], dict):
-        by_name = ({one["name"]: one for one in part} for part in (base, patch))
-        return list(merged(*by_name).values())
-    if not isinstance(base, dict) or patch is None:
-        return patch
-    both = base | {name: merged(base.get(name), value) for name, value in patch.items()}
-    return {name: value for name, value in both.items() if value is not None}
 
 
 def stateful_set(file):
@@ -59,14 +48,7 @@ class Pod(Machine):
             self.site.spawn(*self.inside(*self.container["command"]), stdout=log, stderr=log)
 
     def passes(self, probe):
-        action = self.container[f"{probe}Probe"]
-        if "httpGet" not in action:
-            return self.run(*action["exec"]["command"]).returncode == 0
-        [port] = (one["containerPort"] for one in self.container["ports"]
-                  if one["name"] == action["httpGet"]["port"])
-        with contextlib.suppress(ConnectionError):
-            return ask_http(f"{self.host}:{port}", "GET", action["httpGet"]["path"])[0] == 200
-        return False
+        return self.run(*self.container[f"{probe}Probe"]["exec"]["command"]).returncode == 0
 
 
 class Kubectl(Site):
@@ -100,12 +82,8 @@ class Kubectl(Site):
         self.await_probe("startup")
 
     def do_apply(self, flag, path):
-        if flag == "-f":
-            self.spec = stateful_set(path)["spec"]
-            return
-        changes = yaml.safe_load((FOLDER / path / "kustomization.yaml").read_bytes())
-        [file], [patch] = changes["resources"], changes["patches"]
-        self.spec = merged(stateful_set(file), yaml.safe_load(patch["patch"]))["spec"]
+        assert flag == "-f"
+        self.spec = stateful_set(path)["spec"]
 
     def do_create(self, kind, generic, name, *files):
         assert (kind, generic) == ("secret", "generic")
@@ -164,13 +142,8 @@ class Page(unittest.TestCase):
         cluster.await_probe("readiness")
         self.assertEqual(cluster.plumbctl("plumbd-2", "get", "color"), "blue")
 
-    def test_without_tls(self):
-        [create] = scripts_in(section(PAGE, "Running on Kubernetes"))
-        self.cluster.kubectl(create)
-        self.check_repairs()
-
-    def test_with_tls(self):
-        [hosts], [for_pods], [create] = steps_in(PAGE, "Use TLS")
+    def test_the_cluster_demands_certificates_and_can_be_repaired(self):
+        [hosts], [for_pods], [create] = steps_in(PAGE, "Create the cluster")
         _, certificates = scripts_in(section("tls.md", "Certificates"))
         self.cluster.follow(hosts + certificates + for_pods)
         self.cluster.kubectl(create)
@@ -179,10 +152,9 @@ class Page(unittest.TestCase):
         without_certificate = pod.run("env", "-u", "PLUMBCTL_CERT", "-u", "PLUMBCTL_KEY",
                                       "plumbctl", "probe", "/livez")
         self.assertEqual(without_certificate.returncode, 3, without_certificate)
-        [plain] = stateful_set("plumbd.yaml")["spec"]["template"]["spec"]["containers"]
-        for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
-            self.assertEqual(pod.container[probe]["exec"]["command"][-1],
-                             plain[probe]["httpGet"]["path"])
+        with self.assertRaises((ConnectionError, http.client.HTTPException)):
+            ask_http(f"{pod.host}:2379", "GET", "/livez")
+        self.assertNotIn("--insecure", pod.container["command"][-1])
 
 
 if __name__ == "__main__":

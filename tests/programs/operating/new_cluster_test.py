@@ -244,6 +244,7 @@ class Addresses(unittest.TestCase):
         store = self.enterContext(SlippingStore("map"))
         words = ["replica", "--insecure", f"--listen={store.address(1)}",
                  "--listen-peers=" + store.peer(1).replace("127.0.0.1", "0.0.0.0")]
+        insist(store.plumbd, "init", *words)
         for flags in ([], [f"--join-to={store.address(2)}"]):
             store.nodes[1].execute(store.programs / "plumbd", *words, *flags).await_ready()
             store.load(PAIRS)
@@ -253,7 +254,8 @@ class Addresses(unittest.TestCase):
             with self.subTest(kind), SlippingStore(kind) as store:
                 store.found().grow(2).unmount(1)
                 store.kind = other
-                store.launch(1).await_line(f"kind {kind}, not {other}")
+                store.launch(1, "--node=1", f"--peer=1={store.peer(1)}").await_line(
+                    f"kind {kind}, not {other}")
                 store.nodes[2].await_line(f"kind {other}, not {kind}")
                 until(lambda: store.is_ready(1))
                 self.assertNotIn("returns as", store.nodes[1].log())

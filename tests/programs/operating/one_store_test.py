@@ -23,7 +23,7 @@ class EachStore:
         store = self.store.begin()
         store.signal(signal.SIGSTOP, 2, 3)
         self.lose_first_disk()
-        store.again(1)
+        store.launch_alone()
         store.do("put", "second", "store")
         store.signal(signal.SIGCONT, 2, 3)
         store.await_status("plumbd confirm", 1)
@@ -39,8 +39,7 @@ class EachStore:
         store = self.store.begin()
         self.lose_first_disk()
         # The members cannot call it at this port, but still name its address for clients.
-        store.nodes[1].execute(*(word.replace(store.peer(1), store.peer(7))
-                                 for word in store.nodes[1].process.args))
+        store.launch_alone(peer=7)
         store.do("put", "second", "store")
         store.do("put", "a0", "new", store.at(2))
         for n in (2, 3):
@@ -177,7 +176,7 @@ class Mvcc(EachRaftStore, unittest.TestCase):
 
         launch()
         store.await_members(1).load(PAIRS)
-        launch("--force-new-cluster").await_ready()
+        launch("--force-new-cluster", "--no-bootstrap").await_ready()
         store.grow(2, 3)
         store.again(1).await_line("ignores --force-new-cluster")
         store.await_members(3)

@@ -2,7 +2,6 @@
 
 In namespaces of the test, each pod gets an address, a name and a folder. No kubelet takes part."""
 
-import contextlib
 import itertools
 import re
 import shutil
@@ -11,13 +10,29 @@ import subprocess
 import unittest
 
 import yaml
-from support import ROOT, Place, Server, ask_http, enter_namespaces, insist, main, until
+from support import ROOT, Place, Server, enter_namespaces, insist, main, until
+from support.certificates import Authority
 
 MANIFEST = (ROOT / "packaging/kubernetes/plumbd.yaml").read_text("utf-8")
 SET, = (one["spec"] for one in yaml.safe_load_all(MANIFEST) if one["kind"] == "StatefulSet")
 CONTAINER, = SET["template"]["spec"]["containers"]
 PORTS = {port["name"]: port["containerPort"] for port in CONTAINER["ports"]}
 ADDRESSES = itertools.count(10)
+MOUNTS = {one["name"]: one["mountPath"] for one in CONTAINER["volumeMounts"]}
+HOSTS = ",".join(["DNS:*.plumbd-peers.test.svc,DNS:plumbd",
+                  *(f"IP:192.0.2.{number}" for number in range(10, 100))])
+
+
+def make_secret(folder):
+    """Returns the variables of the container, with the paths of these files."""
+    clients, peers = Authority(folder / "clients"), Authority(folder / "peers")
+    shutil.copy(clients.cert, folder / "ca.pem")
+    shutil.copy(peers.cert, folder / "peer-ca.pem")
+    for name, authority in (("server", clients), ("pod", clients), ("peer", peers)):
+        for file, ending in zip(authority.issue(name, hosts=HOSTS), ("pem", "key")):
+            shutil.copy(file, folder / f"{name}.{ending}")
+    return {one["name"]: one["value"].replace(MOUNTS["tls"], str(folder))
+            for one in CONTAINER["env"] if one.get("value", "").startswith(MOUNTS["tls"])}
 
 
 class Pod(Server):
@@ -39,9 +54,9 @@ class Pod(Server):
 
     def start(self, hosts=None):
         (self.volume / "lost+found").mkdir(parents=True, exist_ok=True)
-        mount = CONTAINER["volumeMounts"][0]["mountPath"]
-        variables = {one["name"]: one.get("value", self.name).replace(mount, str(self.volume))
-                     for one in CONTAINER["env"]}
+        variables = {one["name"]:
+                     one.get("value", self.name).replace(MOUNTS["data"], str(self.volume))
+                     for one in CONTAINER["env"] if one["name"] not in self.place.environment}
         variables.update(HOST=self.host, NAMESPACE="test",
                          PATH=f"{self.place.programs}:/usr/bin:/bin")
         own_names = ["unshare", "--mount", "sh", "-c",
@@ -59,10 +74,8 @@ class Pod(Server):
         return self.await_ready()
 
     def passes(self, probe):
-        get = CONTAINER[f"{probe}Probe"]["httpGet"]
-        with contextlib.suppress(ConnectionError):
-            return ask_http(f"{self.host}:{PORTS[get['port']]}", "GET", get["path"])[0] == 200
-        return False
+        _, *words = CONTAINER[f"{probe}Probe"]["exec"]["command"]
+        return self.place.ctl(*words, f"--servers={self.host}:{PORTS['clients']}").returncode == 0
 
     def is_ready(self):
         return self.passes("startup") and self.passes("readiness")
@@ -75,6 +88,7 @@ class StatefulSet(unittest.TestCase):
         self.publish_names(self.pods)
         subprocess.run(["mount", "--bind", place.path / "hosts", "/etc/hosts"], check=True)
         self.addCleanup(subprocess.run, ["umount", "/etc/hosts"], check=True)
+        place.environment.update(make_secret(place.path / "tls"))
         place.environment["PLUMBCTL_SERVERS"] = f"plumbd:{PORTS['clients']}"
 
     def publish_names(self, pods):

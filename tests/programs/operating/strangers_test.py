@@ -1,4 +1,4 @@
-"""With the commands of 0.4.0, no cluster stops or enters another: strangers_test.py PROGRAMS."""
+"""Without --no-bootstrap, no cluster stops or enters another: strangers_test.py PROGRAMS."""
 
 import shutil
 import unittest
@@ -17,7 +17,8 @@ class EachStore:
         store.kill(1)
         own = ["--node=1", f"--discovery={store.address(9)}", "--service=own"]
         own = own if self.kind == "ring" else []
-        store.launch(4, *own)
+        alone = ["--node=1", f"--peer=1={store.peer(4)}"]
+        store.launch(4, *own, *(alone[1:] if own else alone))
         store.do("put", "own", "1", store.at(4))
         store.kill(4)
         store.launch(1, *own, data="n4")
@@ -86,13 +87,15 @@ class EachRaftStore(EachStore):
         self.launch_listed(1, 2, 3)
         store.await_members(3).grow(4).load(PAIRS)
         self.remove_first()
-        store.found().do("put", "own", "1")
+        store.launch_alone()
+        store.await_members(1).do("put", "own", "1")
         self.assertEqual(store.pairs(), {"own": "1"})
         self.assertEqual(store.pairs(store.at(2)), PAIRS)
 
     def test_a_node_joins_although_a_first_member_has_never_run(self):
         store = self.store
         self.launch_listed(1, 2)
+        insist(store.plumbd, "confirm", "n1")
         store.launch(4, f"--join-to={store.address(1)}").await_ready()
         until(lambda: store.is_ready(4))
 

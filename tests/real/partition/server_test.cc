@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <future>
 #include <optional>
 #include <thread>
@@ -73,11 +74,20 @@ TEST_F(EmbeddedPartitions, WritesOfTwoThreadsOutliveANode) {
   EXPECT_EQ(client_.call(&Client::list).size(), 2U);
 }
 
-TEST_F(EmbeddedPartitions, NodeThatJoinsLaterIsNotNeededToCreateTheStore) {
+TEST_F(EmbeddedPartitions, EmptyNodeThatListsLaterMembersCreatesAStoreOnlyIfConfirmed) {
   ServerOptions options = options_of(1);
   options.nodes[2].joins_as = 2;
   options.nodes[3].joins_as = 3;
+  std::atomic<bool> waits = false;
+  options.notice = [&waits](const Notice& notice) {
+    if (notice.text.find("plumbd confirm") != std::string::npos) waits = true;
+    waits.notify_all();
+  };
   const Running alone(options);
+  waits.wait(false);
+  BlockingClient hasty{{.servers = {data_[0].address()}}, seconds(1)};
+  EXPECT_NE(hasty.call(&Client::get, "a").fate, Outcome::Fate::kAnswered);
+  std::ofstream(options.data + "/store/confirmed").close();
   EXPECT_EQ(put("a"), mkv::SUCCESS);
   EXPECT_TRUE(client_.call(&Client::control, "ListPart", "").status.ok());
 }
@@ -91,8 +101,7 @@ TEST_F(EmbeddedPartitions, SecondStoreRefusesClientsWhenTheFirstCallsIt) {
   EXPECT_EQ(put("a"), mkv::SUCCESS);
   for (auto* const server : {&first, &second, &third}) server->reset();
   ServerOptions alone = options_of(1);
-  alone.nodes[2].joins_as = 2;
-  alone.nodes[3].joins_as = 3;
+  alone.nodes = {{1, alone.nodes.at(1)}};
   std::filesystem::remove_all(alone.data);
   std::atomic<bool> refuses = false;
   alone.notice = [&refuses](const Notice& notice) {

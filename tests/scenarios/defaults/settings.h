@@ -66,7 +66,7 @@ class Settings {
                snapshot_send, notice, nodes, store, make_machine, encode_command, encode_read,
                authorize, reason_of, serve_http, serve_other_http, protocol, heals, state_folders,
                rewritten_bytes_max, frees_space, clients_connect_early, listen_first,
-               needs_all_founders, greeted, joined_store, origin, advised, refusal, describe, hold)
+               needs_confirmation, greeted, joined_store, origin, advised, refusal, describe, hold)
   PLUMB_FIELDS(storage::EngineOptions, flush_bytes, cache_bytes, table_bytes, caches_indexes,
                group_of, open_tables_max, large_commit_bytes)
   PLUMB_FIELDS(watch::Watches::Options, shared_bytes, response_bytes, stream_bytes)

@@ -8,11 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "nodes/service/directory/layout.h"
-#include "real/asio/directory_view.h"
 #include "real/process/backup_file.h"
 #include "real/process/log_flags.h"
-#include "real/process/log_line.h"
 #include "real/process/node_defaults.h"
 #include "real/process/node_flags.h"
 #include "real/process/stores/etcd/etcd_member_flags.h"
@@ -39,6 +36,9 @@ constexpr std::array kFlagsOfNames = {"--data-dir",
                                       "--initial-cluster-state",
                                       "--initial-cluster-token",
                                       "--force-new-cluster"};
+// Members of both kinds have these.
+constexpr std::array kFlagsOfEtcdMember = {"--name", "--advertise-client-urls", "--config-file"};
+constexpr std::array kDefaultDirectories = {"plumbd-map", "plumbd-mvcc", "default.etcd"};
 
 constexpr std::size_t kEtcdRequestBytesMax = 32 << 20;
 constexpr std::size_t kBytesAroundRequest = 512 << 10;  // as in etcd
@@ -201,16 +201,6 @@ Result<ReplicaSettings> understand_numbered(const CLI::App& command, const Repli
   return advertised ? settings : advertised.error();
 }
 
-// Empty if there is none, or if the directory cannot be read. The start reports the latter.
-std::string store_in(const std::string& path) {
-  const auto view = real::DirectoryView::open(path, nullptr);
-  if (!view) return {};
-  const auto contents = directory::read_contents(view->place());
-  if (!contents) return {};
-  const std::string& store = contents->owner().store;
-  return store.empty() && contents->has_data ? directory::kKindsWithoutFolder : store;
-}
-
 // Members of both kinds take --no-bootstrap. If no other flag decides, it means numbers, unless an
 // operator has added it to the command of a member that has begun with a name.
 bool has_name(const CLI::App& command, const ReplicaFlags& flags, const EtcdFlags& etcd) {
@@ -222,44 +212,53 @@ bool has_name(const CLI::App& command, const ReplicaFlags& flags, const EtcdFlag
   return stored && !stored->name().empty();
 }
 
-// All stores have these flags, but in earlier releases each chose the MVCC store. Their variables
-// PLUMBLINE_... came later, and choose nothing.
-const char* find_former_etcd_flag(const CLI::App& command) {
-  for (const auto& [flag, variable] :
-       {std::pair("--log-level", "PLUMBLINE_LOG_LEVEL"),
-        std::pair("--client-cert-file", "PLUMBLINE_CLIENT_CERT_FILE")}) {
-    if (command.count(flag) != 0 && std::getenv(variable) == nullptr) return flag;
-  }
-  return command.count(kMemoryFlag) != 0 ? kMemoryFlag : nullptr;
+const CLI::Option* first_etcd_option(const CLI::App& command) {
+  const std::vector<const CLI::Option*> given = command.get_options([](const CLI::Option* option) {
+    return option->get_group() == kEtcdOptions && option->count() != 0;
+  });
+  return given.empty() ? nullptr : given.front();
 }
 
-// Such a flag still chooses the store where nothing else does.
-bool common_flag_chooses_mvcc(const CLI::App& command, const ReplicaFlags& flags) {
-  const char* const flag = find_former_etcd_flag(command);
-  if (flag == nullptr) return false;
-  if (command.count("--store") != 0) return &kind_named(flags.store) == &kMvccKind;
-  if (!suggests_numbers(command)) return true;
-  if (const std::string store = store_in(flags.data); !store.empty())
-    return store == kMvccKind.name;
-  log_line("warning", std::string(flag) +
-                          " without --store makes an MVCC store; add --store mvcc, or use "
-                          "--store map on an empty directory");
-  return true;
-}
-
-// Without a number or an address, an MVCC store has the defaults of etcd.
-bool store_or_backup_chooses_mvcc(const CLI::App& command, const ReplicaFlags& flags) {
-  if (command.count("--store") != 0) {
-    return &kind_named(flags.store) == &kMvccKind &&
-           (command.count("--restore") != 0 || !suggests_numbers(command));
-  }
+bool restores_mvcc(const CLI::App& command, const ReplicaFlags& flags) {
+  if (command.count("--restore") == 0) return false;
+  const std::string& file = command.get_option("--restore")->results().back();
   // The flag may have stayed in the command of a map, whose file is gone by now.
   const auto owner = owner_of_directory(flags.data.empty() ? "plumbd-" + flags.store : flags.data);
-  if (command.count("--restore") != 0 && owner && owner->store == flags.store &&
-      ::access(command.get_option("--restore")->results().back().c_str(), F_OK) != 0)
-    return false;
-  return command.count("--restore") != 0 &&
-         store_of_backup(command.get_option("--restore")->results().back()).empty();
+  if (owner && owner->store == flags.store && ::access(file.c_str(), F_OK) != 0) return false;
+  return store_of_backup(file).empty();
+}
+
+// Without --store, only the members or the backup decide. A flag for tuning must not change which
+// data the node serves.
+Result<std::string> choose_store(const CLI::App& command, const ReplicaFlags& flags) {
+  const bool is_given = command.count("--store") != 0;
+  if (!is_given &&
+      (first_given(command, kFlagsOfNames) != nullptr ||
+       first_given(command, kFlagsOfEtcdMember) != nullptr || restores_mvcc(command, flags)))
+    return std::string(kMvccKind.name);
+  const CLI::Option* const option = first_etcd_option(command);
+  if (option == nullptr || &kind_named(flags.store) == &kMvccKind) return flags.store;
+  if (is_given) {
+    return invalid("--store " + flags.store + " cannot be used with the flags of etcd or its " +
+                   "variables ETCD_...; remove them, or pass --store mvcc");
+  }
+  return invalid(option->get_name() + " (" + option->get_envname() +
+                 ") is only for the MVCC store; add --store mvcc, or remove it");
+}
+
+// Another flag may have led to another default directory, where the node would begin empty.
+Status check_default_directory(const CLI::App& command, const ReplicaSettings& settings) {
+  const bool is_new = !owner_of_directory(settings.data) && command.count("--join-to") == 0 &&
+                      std::ranges::count(kDefaultDirectories, settings.data) != 0;
+  for (const char* const other : kDefaultDirectories) {
+    const auto owner = other == settings.data ? std::nullopt : owner_of_directory(other);
+    if (!owner || (owner->store == settings.store ? !is_new : command.count("--store") != 0))
+      continue;
+    return invalid("this command would use the directory " + settings.data + ", but " + other +
+                   " has a store of the kind " + owner->store + "; choose with " +
+                   (owner->store == settings.store ? "--data" : "--store, or with --data"));
+  }
+  return {};
 }
 
 }  // namespace
@@ -283,25 +282,15 @@ void add_flags(CLI::App& command, EtcdFlags& flags) {
   add_unused_flags(command);
 }
 
-bool has_etcd_option(const CLI::App& command) {
-  const auto is_given = [](const CLI::Option* option) {
-    return option->get_group() == kEtcdOptions && option->count() != 0 &&
-           !option->check_name(kMemoryFlag);
-  };
-  return !command.get_options(is_given).empty();
-}
+bool has_etcd_option(const CLI::App& command) { return first_etcd_option(command) != nullptr; }
 
 Result<ReplicaSettings> understand(const CLI::App& command, ReplicaFlags flags,
                                    const EtcdFlags& etcd) {
-  const bool is_etcd = has_etcd_option(command) || store_or_backup_chooses_mvcc(command, flags) ||
-                       common_flag_chooses_mvcc(command, flags);
-  if (is_etcd && command.count("--store") != 0 && &kind_named(flags.store) != &kMvccKind) {
-    return invalid("--store " + flags.store + " cannot be used with the flags of etcd or its " +
-                   "variables ETCD_...; remove them, or pass --store mvcc");
-  }
+  const Result<std::string> store = choose_store(command, flags);
+  if (!store) return store.error();
+  flags.store = *store;
   const Result<std::vector<std::string>> unused = find_unused_flags(command);
   if (!unused) return unused.error();
-  if (is_etcd) flags.store = kMvccKind.name;
   const auto is_in_name = [](char c) { return c >= ' ' && c <= '~' && c != ',' && c != '='; };
   if (etcd.name.empty() || !std::all_of(etcd.name.begin(), etcd.name.end(), is_in_name)) {
     return invalid("--name \"" + etcd.name + "\" is no name; use ASCII without , and =");
@@ -313,8 +302,12 @@ Result<ReplicaSettings> understand(const CLI::App& command, ReplicaFlags flags,
                    std::to_string(flags.election_timeout_ms));
   }
   const bool is_named = &kind_named(flags.store) == &kMvccKind && has_name(command, flags, etcd);
+  const bool has_default_directory = flags.data.empty() && etcd.data_dir.empty();
   Result<ReplicaSettings> settings = is_named ? understand_named(command, std::move(flags), etcd)
                                               : understand_numbered(command, flags, etcd);
+  if (settings && has_default_directory) {
+    if (const Status own = check_default_directory(command, *settings); !own) return own.error();
+  }
   if (!settings || &kind_named(settings->store) != &kMvccKind) return settings;
   set_etcd_limits(etcd, *settings);
   settings->without_effect.insert(settings->without_effect.end(), unused->begin(), unused->end());

@@ -335,8 +335,7 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
   }
   if (flags.data.empty()) flags.data = etcd.data_dir.empty() ? etcd.name + ".etcd" : etcd.data_dir;
   // A member with a name does not look for its cluster; the leader calls it.
-  const bool no_bootstrap =
-      std::exchange(flags.bootstrap.no_bootstrap, false) && !flags.bootstrap.is_init;
+  const bool no_bootstrap = std::exchange(flags.bootstrap.no_bootstrap, false);
   Result<Naming> naming = name_member(command, etcd, flags.data, no_bootstrap);
   if (!naming) return naming.error();
   naming->forces_new_cluster = etcd.force_new_cluster;

@@ -8,8 +8,8 @@
 
 namespace plumbline::process {
 
-// The group of options that imply --store mvcc.
-inline constexpr char kEtcdOptions[] = "Options of etcd (they imply --store mvcc)";
+// The group of options that only the MVCC store has.
+inline constexpr char kEtcdOptions[] = "Options of etcd (for --store mvcc)";
 
 // Makes `option` one of etcd's, which its variable ETCD_... may set too.
 inline CLI::Option* as_in_etcd(CLI::Option* option) {

@@ -146,17 +146,15 @@ void add_flags(CLI::App& command, MaintenanceFlags& flags) {
   as_in_etcd(command.add_option("--feature-gates", flags.feature_gates,
                                 "NAME=true,...: InitialCorruptCheck and CompactHashCheck work"))
       ->delimiter(',');
-  // etcd does not have the rest, but they imply its store too.
+  // etcd does not have the rest.
   adder(command)("--emulated-etcd-version", flags.etcd_version,
                  "the version that it reports to clients, which choose features by it")
       ->capture_default_str()
       ->group(kEtcdOptions);
   if (command.get_option_no_throw(kMemoryFlag) == nullptr)
     adder(command)(kMemoryFlag, flags.memory_mib_max, "");
-  CLI::Option& memory = *command.get_option(kMemoryFlag)->group(kEtcdOptions);
-  memory.description(
-      memory.get_description() +
-      ". It also sizes the caches and the log of mvcc. For the map, add --store map");
+  CLI::Option& memory = *command.get_option(kMemoryFlag);
+  memory.description(memory.get_description() + ". It also sizes the caches and the log of mvcc");
   add_restore_flags(command, flags);
 }
 

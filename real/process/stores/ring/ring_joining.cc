@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <iterator>
+#include <memory>
 #include <sstream>
 
 #include "nodes/base/hex.h"
@@ -10,6 +12,7 @@
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/node.h"
 #include "nodes/service/diagnosis/report.h"
+#include "nodes/service/front/front.h"
 #include "nodes/service/startup/cluster_choice.h"
 #include "real/asio/address.h"
 #include "real/asio/asio_world.h"
@@ -69,6 +72,14 @@ Status take_place(RingFlags& flags, const std::string& text, const std::string& 
   }
 }
 
+std::string lines_of_join_to(const RingFlags& flags) {
+  std::string lines;
+  if (const auto contacts = parse_contacts(flags.join_to, flags.options.tls)) {
+    for (const Address& one : contacts->servers) lines += text_of(one) + "\n";
+  }
+  return lines;
+}
+
 // The addresses that this member knows, one in each line.
 http1::Response answer_addresses(const ring::Node& node, const RingFlags& flags,
                                  const http1::Request& request) {
@@ -78,10 +89,31 @@ http1::Response answer_addresses(const ring::Node& node, const RingFlags& flags,
   for (const auto& [member, addresses] : record.addresses) {
     if (record.nodes().contains(member)) lines += addresses.peers + "\n" + addresses.http + "\n";
   }
-  if (const auto contacts = parse_contacts(flags.join_to, flags.options.tls)) {
-    for (const Address& one : contacts->servers) lines += text_of(one) + "\n";
-  }
-  return {.body = lines};
+  return {.body = lines + lines_of_join_to(flags)};
+}
+
+// So other empty nodes can tell this one from a member that is down.
+Result<std::shared_ptr<void>> serve_while_waiting(const RingFlags& flags, World& world) {
+  const Result<Address> address = parse_address(flags.options.listen);
+  if (!address) return invalid("--listen " + flags.options.listen + ": " + address.error().detail);
+  auto listener = world.streams.listen(*address);
+  if (!listener) return listener.error();
+  const auto front = std::make_shared<service::Front>(world, "ring");
+  const auto add = [&](const char* path, const http1::Response& answer) {
+    front->http().add("GET", path, [&flags, answer](Yield&, const http1::Request& request) {
+      return ring::check_access(request, flags.options.api_key).value_or(answer);
+    });
+  };
+  constexpr const char* kWaits = "this node waits to join its ring";
+  http1::Response status = ring::refuse(503, kWaits);
+  status.body = dump_json(nlohmann::json{{"message", kWaits}, {"waiting_node", 0}});
+  add("/status", status);
+  add("/addresses", {.body = lines_of_join_to(flags)});
+  front->refuse_while([] { return kWaits; }, {"/status", "/addresses"});
+  front->serve_at(std::move(*listener),
+                  std::make_shared<Clients>(
+                      Clients::Limits{.connections = flags.options.clients_max}, TakeNotice()));
+  return std::shared_ptr<void>(front);
 }
 
 http1::Reply ask_member(Yield& yield, World& world, const RingFlags& flags, const Address& server,
@@ -123,7 +155,6 @@ Result<std::vector<Address>> choose_servers(Yield& yield, World& world, const Ri
   std::vector<startup::Contact> contacts;
   std::string problems;
   for (const Address& server : servers) {
-    // This node does not listen yet.
     if (text_of(server) == flags.options.listen && servers.size() > 1) continue;
     const auto get = [&](const char* path) {
       return ask_member(yield, world, flags, server, path);
@@ -132,13 +163,13 @@ Result<std::vector<Address>> choose_servers(Yield& yield, World& world, const Ri
     startup::Contact& contact =
         contacts.emplace_back(startup::Contact{text_of(server), reply.status != 0});
     const auto report = diagnosis::report_of_ring("", reply.body);
-    if (!report || reply.status != 200) {
-      problems += " (" + ring::message_in(reply) + ")";
-      continue;
-    }
+    contact.is_waiting = report && !report->waits_for.empty();
+    if (!report || reply.status != 200) problems += " (" + ring::message_in(reply) + ")";
+    if (!report || (reply.status != 200 && !contact.is_waiting)) continue;
     std::istringstream lines(get("/addresses").body);
     contact.cluster = report->store;
     contact.has_leader = report->has_quorum;
+    contact.members = report->members.size();
     contact.knows = {std::istream_iterator<std::string>(lines), {}};
     contact.has_seat = contact.knows.contains(text_of(self));
   }
@@ -187,7 +218,9 @@ Result<std::string> ask_for_place(const RingFlags& flags, const Address& own) {
     return invalid(text_of(server) + " is no node of `plumbd ring` 0.3.0; correct --join-to");
   };
   const Duration patience = flags.bootstrap.waits() ? startup::kWithoutEnd : kJoinPatience;
-  const Status asked = ask_store(*contacts, options.tls, listens, patience, attempt);
+  ServeMeanwhile serve;
+  if (flags.bootstrap.waits()) serve = std::bind_front(serve_while_waiting, std::cref(flags));
+  const Status asked = ask_store(*contacts, options.tls, listens, patience, attempt, serve);
   if (!asked) return asked.error();
   return reply.body;
 }

@@ -83,6 +83,9 @@ Result<std::vector<embed::Member>> ring_members(const RingFlags& flags) {
 Result<embed::Options> understand_ring(RingFlags& flags) {
   if (flags.restore && !flags.join_to.empty() && !flags.bootstrap.is_init)
     return invalid("--restore excludes --join-to; restore with `plumbd init`");
+  // If the discovery has no ring, it may have lost it. Without a list, the node cannot ask.
+  const bool is_unlisted =
+      !flags.options.discovery.empty() && flags.peers.empty() && flags.members_file.empty();
   if (const Status completed = complete_ring_flags(flags); !completed) return completed.error();
   if (flags.weight != 1 && flags.options.discovery.empty())
     return invalid("--weight requires --discovery");
@@ -109,7 +112,7 @@ Result<embed::Options> understand_ring(RingFlags& flags) {
   const Status allowed =
       check_bootstrap(flags.bootstrap, flags.restore.has_value(), members->size() > 1);
   if (!allowed) return allowed.error();
-  options.no_bootstrap = flags.bootstrap.no_bootstrap || !flags.join_to.empty();
+  options.no_bootstrap = flags.bootstrap.no_bootstrap || !flags.join_to.empty() || is_unlisted;
   options.expected_ring = flags.bootstrap.expected;
   options.members = *members;
   if (const auto contacts = parse_contacts(flags.join_to, options.tls)) {

@@ -1,1 +1,1 @@
-plumbline_tests(test_nodes_startup DEPS nodes_startup nodes_diagnosis)
+plumbline_tests(test_nodes_startup DEPS nodes_startup nodes_diagnosis plumbline_sim)

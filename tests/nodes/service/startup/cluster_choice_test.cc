@@ -50,5 +50,18 @@ TEST(ClusterChoice, ClusterMustKnowMostContacts) {
       choose_cluster({leading(7, false), leading(7, false), empty}, 0, /*is_cautious=*/true));
 }
 
+TEST(ClusterChoice, ClusterGrowsToNodesThatAllWaitForIt) {
+  Contact first = leading(7, false);
+  first.members = 1;
+  const Contact waiting{.address = "b:1", .answers = true, .knows = {"a:1"}, .is_waiting = true};
+  EXPECT_TRUE(choose_cluster({first, waiting}, 0, /*is_cautious=*/true));
+  EXPECT_FALSE(choose_cluster({first, waiting, Contact{"c:1"}}, 0, /*is_cautious=*/true));
+  Contact for_another = waiting;
+  for_another.knows = {"c:1"};
+  EXPECT_FALSE(choose_cluster({first, for_another}, 0, /*is_cautious=*/true));
+  first.members = 3;
+  EXPECT_FALSE(choose_cluster({first, waiting}, 0, /*is_cautious=*/true));
+}
+
 }  // namespace
 }  // namespace plumbline::startup

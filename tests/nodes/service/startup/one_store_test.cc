@@ -29,8 +29,9 @@ witness::Stamp stamp_of_leader() {
   return stamp;
 }
 
-TEST(Founding, MajorityListensAndWaitsForPeersInReach) {
+TEST(Founding, ConfirmedMajorityListensAndWaitsForPeersInReach) {
   witness::Founding founding({{kTwo, kThree}, kListened});
+  founding.confirm();
   EXPECT_FALSE(founding.may_vote(kListened, {}));
   founding.receive(kTwo, {});
   EXPECT_FALSE(founding.may_vote(Instant(), {kTwo}));
@@ -41,11 +42,27 @@ TEST(Founding, MajorityListensAndWaitsForPeersInReach) {
 }
 
 TEST(Founding, AllFoundersAreNeededUnlessTheStoreExists) {
-  witness::Founding founding({{kTwo, kThree}, kListened, /*needs_all=*/true});
+  witness::Founding founding({{kTwo, kThree}, kListened});
   founding.receive(kTwo, {});
   EXPECT_EQ(founding.awaited({}), std::set{kThree});
   founding.receive(kTwo, stamp_of_leader());
   EXPECT_TRUE(founding.may_vote(Instant(), {}));
+}
+
+TEST(Founding, FounderWithAnotherStoreHasNotMet) {
+  witness::Founding founding({{kTwo, kThree}, kListened});
+  founding.receive(kTwo, {});
+  founding.receive(kThree, {.identity = raft::GroupIdentity(7)});
+  EXPECT_FALSE(founding.may_vote(kListened, {}));
+  founding.receive(kThree, {});
+  EXPECT_TRUE(founding.may_vote(kListened, {}));
+}
+
+TEST(Founding, NodeThatCannotAskAllMembersNeedsConfirmation) {
+  witness::Founding founding({{}, kListened, /*needs_confirmation=*/true});
+  EXPECT_FALSE(founding.may_vote(kListened, {}));
+  founding.confirm();
+  EXPECT_TRUE(founding.may_vote(kListened, {}));
 }
 
 TEST(Founding, OnlyFounderIsNeverLate) {

@@ -54,7 +54,7 @@ class Members(unittest.TestCase):
                 (f"--name a {two},c=http://127.0.0.1:2", "twice"),
                 (f"--name a {two} --initial-advertise-peer-urls http://127.0.0.1:2", "but"),
                 ("--initial-cluster-state existing", "needs the other members"),
-                ("--heartbeat-interval 1000", "is not less than --election-timeout 1000"),
+                ("--name a --heartbeat-interval 1000", "is not less than --election-timeout 1000"),
                 ("--grpc-keepalive-interval 5", "5 is no duration"),
                 ("--max-request-bytes 33554433", "not in range"),
                 ("--strict-reconfig-check=perhaps", "perhaps")):

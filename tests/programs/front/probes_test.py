@@ -201,10 +201,12 @@ class Mvcc(EachProcess, unittest.TestCase):
     def check_version(self, answer):
         self.assertEqual(set(answer), {"etcdserver", "etcdcluster", "storage"})
 
-    def test_a_directory_that_the_log_level_once_made_an_mvcc_store_still_opens(self):
+    def test_the_log_level_of_etcd_applies_but_does_not_choose_the_store(self):
         self.start()
         self.node.stop()
-        self.node.start(kind="map", variables={"ETCD_LOG_LEVEL": "warn"})
+        level = {"ETCD_LOG_LEVEL": "warn"}
+        self.assertIn("--store mvcc", self.node.launch(kind="map", variables=level).await_exit(2))
+        self.node.start(variables=level)
         self.check_version(json.loads(get(self.node.address, "/version")[1]))
         self.assertNotIn(" info ", self.node.log())
 

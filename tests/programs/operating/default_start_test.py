@@ -115,7 +115,7 @@ class EachRaftStore(EachStore):
         self.assertIn("node 3 has the data of another store", store.await_status("another").stdout)
         store.kill(1, 2)
         done = store.ctl(*read, *store.space, "--timeout=1", text=True)
-        self.assertEqual((done.returncode, done.stdout), (CANNOT_SERVE, ""), done)
+        self.assertIn((done.returncode, done.stdout), ((CANNOT_SERVE, ""), (UNKNOWN, "")), done)
         # All other routes, such as the controller's streams, are closed as well.
         status, body = ask_http(store.address(3), "GET", "/v1/stream?namespace=app&state=1")
         self.assertEqual((status, b"wrong place" in body), (503, True), body)

@@ -46,7 +46,7 @@ void Hands::deploy(std::size_t count, bool has_list) {
   }
   if (confirms && count <= (has_list ? 2 : 1)) confirm_and_await(first);
   // So is the command of a first node whose cluster has grown under an earlier release.
-  if (has_choice && !has_list && draw_(3) != 0) list_only_itself(first);
+  if (has_choice && !has_list && draw_(2) == 0) list_only_itself(first);
 }
 
 void Hands::confirm_and_await(Machine& machine) {

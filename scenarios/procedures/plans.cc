@@ -56,13 +56,12 @@ class Manual {
       }
     }
     add(first(), {Kind::kCutPower});
-    // The machine that has lost its disk boots first, or a majority does without its volumes.
     const std::size_t mishap = draw_(6);
-    if (mishap > 1) add(first(), {Kind::kEmpty, Kind::kStart, Kind::kAwait});
-    if (mishap == 1) {
-      for (std::size_t i = 0; 2 * i <= all_.size(); ++i)
-        plan_.push_back({.kind = Kind::kStart, .machine = all_[i], .lacks_volume = true});
-      add(first(), {Kind::kAwait});
+    if (mishap == 1 || mishap > 3) {
+      boot_founders_without_volumes();
+    } else if (mishap != 0) {
+      // The machine that has lost its disk boots first.
+      add(first(), {Kind::kEmpty, Kind::kStart, Kind::kAwait});
     }
     add(all_, {Kind::kStart});
     return plan_;
@@ -77,6 +76,18 @@ class Manual {
     for (Machine* const machine : machines) {
       for (const Kind kind : kinds) plan_.push_back({kind, machine});
     }
+  }
+
+  // A majority of the machines whose commands do not join a cluster. A single one loses its disk.
+  void boot_founders_without_volumes() {
+    Machines founders = all_;
+    std::erase_if(founders, [](const Machine* one) { return one->unit.joins; });
+    if (founders.empty()) founders = all_;
+    if (founders.size() == 1) return add(founders, {Kind::kEmpty, Kind::kStart, Kind::kAwait});
+    founders.resize(founders.size() / 2 + 1);
+    for (Machine* const one : founders)
+      plan_.push_back({.kind = Kind::kStart, .machine = one, .lacks_volume = true});
+    add(first(), {Kind::kAwait});
   }
 
   void join(const Machines& machines) {

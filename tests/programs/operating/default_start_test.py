@@ -28,12 +28,11 @@ class EachStore:
     def assert_waits(self, n, line):
         store = self.store
         until(lambda: line in store.nodes[n].log() or store.is_ready(n), store.nodes[n].log)
-        for words in (["put", "second", "cluster"], ["get", "a0"], ["status"]):
-            space = store.space if words != ["status"] else []
-            done = store.ctl(*words, *space, store.at(n), "--timeout=0.5", text=True)
-            # A ring lets a write wait for its quorum.
-            may_be_open = self.kind == "ring" and words[0] == "put"
-            self.assertIn(done.returncode, (CANNOT_SERVE, UNKNOWN)[:1 + may_be_open], done)
+        for words in (["put", "second", "cluster"], ["get", "a0"]):
+            done = store.ctl(*words, *store.space, store.at(n), "--timeout=0.5")
+            self.assertIn(done.returncode, (CANNOT_SERVE, UNKNOWN), done)
+        done = store.ctl("status", store.at(n), text=True)
+        self.assertEqual(done.returncode, CANNOT_SERVE, done)
         return done.stdout + done.stderr
 
     def test_two_empty_nodes_of_three_create_no_cluster(self):

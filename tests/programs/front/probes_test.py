@@ -175,14 +175,11 @@ class EachProcess:
 class Map(EachProcess, unittest.TestCase):
     kind = "map"
 
-    def test_a_common_flag_chooses_a_store_only_if_nothing_else_does(self):
+    def test_a_common_flag_chooses_no_store(self):
         for flag in "--log-level=warn", "--memory-mib-max=256":
-            for store, is_mvcc in ((), True), (["--store=map"], False):
+            for store, is_mvcc in ((), False), (["--store=mvcc"], True):
                 self.start(flag, *store)
-                self.assertEqual("makes an MVCC store" in self.node.log(), is_mvcc)
                 self.node.stop()
-                self.nodes.flags = ()
-                self.node.start(flag).stop()
                 self.assertEqual((self.node.data / "store/mvcc").exists(), is_mvcc)
 
     def test_a_foreign_name_gets_probes_but_no_metrics(self):
@@ -204,10 +201,12 @@ class Mvcc(EachProcess, unittest.TestCase):
     def check_version(self, answer):
         self.assertEqual(set(answer), {"etcdserver", "etcdcluster", "storage"})
 
-    def test_a_directory_that_the_log_level_once_made_an_mvcc_store_still_opens(self):
+    def test_the_log_level_of_etcd_applies_but_does_not_choose_the_store(self):
         self.start()
         self.node.stop()
-        self.node.start(kind="map", variables={"ETCD_LOG_LEVEL": "warn"})
+        level = {"ETCD_LOG_LEVEL": "warn"}
+        self.assertIn("--store mvcc", self.node.launch(kind="map", variables=level).await_exit(2))
+        self.node.start(variables=level)
         self.check_version(json.loads(get(self.node.address, "/version")[1]))
         self.assertNotIn(" info ", self.node.log())
 

@@ -48,6 +48,12 @@ class WholeBackup {
       : context_(context), directory_(directory), router_(router), name_(std::move(name)) {}
 
   Status begin(Yield& yield) {
+    // A store from an earlier backup would have no partition.
+    for (const Instant end = context_.after(kDataTimeMax); !context_.registry().is_created();) {
+      if (context_.pause(yield, milliseconds(20), end)) continue;
+      return Error{Errc::kRefused,
+                   because(why::kNoPartition, "the store is being created; repeat the request")};
+    }
     // If a group has no leader, the backup fails before it holds up the writes to the others.
     if (const auto pinged = ask_groups(yield, mkv::Call::PING); !pinged) return pinged.error();
     Status pinned = pin_one_instant(yield);
@@ -77,8 +83,8 @@ class WholeBackup {
       if (is_one_instant && has_all_keys(pins_)) return {};
       marks::may_stall(yield, "partition.backup_round");
     }
-    const Why why = pins_.empty() ? why::kNoPartition : why::kPartitionsChanging;
-    return Error{Errc::kRefused, because(why, "the partitions are changing; repeat the request")};
+    return Error{Errc::kRefused, because(why::kPartitionsChanging,
+                                         "the partitions are changing; repeat the request")};
   }
 
   Result<std::vector<mkv::Reply>> ask_groups(Yield& yield, mkv::Call::Kind kind) {

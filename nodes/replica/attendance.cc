@@ -28,6 +28,10 @@ constexpr std::size_t kWaitingBytesMax = 4 << 20;
 constexpr Duration kAdviseAfter = seconds(3);
 constexpr int kAdviseAfterElections = 5;
 
+bool is_by_command(const ReplicaOptions& options) {
+  return options.origin && options.origin().cause() == wire::Origin::BY_COMMAND;
+}
+
 }  // namespace
 
 Attendance::Attendance(HeldSpace& disk, NodeLog& log)
@@ -206,7 +210,10 @@ void Attendance::call_roll(Yield& yield) {
   }
   if (founding_) listen_before_founding(yield);
   const bool is_restored = group_->is_on_purpose() && !group_->identity() && !options().join;
-  if (founding_ ? !founding_->is_late() : is_restored) witness_->begin_new_store();
+  // `plumbd init` has written the first two entries, and no member has led since.
+  const bool is_created =
+      is_by_command(options()) && !options().join && group_->core()->last_index() == LogIndex(2);
+  if (founding_ ? !founding_->is_late() : is_restored || is_created) witness_->begin_new_store();
   has_called_roll_ = true;
   for (auto& message : std::exchange(waiting_, {})) {
     world_.tasks.call_at(world_.clock.now(), [this, message = std::move(message)] {
@@ -216,6 +223,9 @@ void Attendance::call_roll(Yield& yield) {
   // All timers have run out meanwhile, but the first member is still to stand first (R-raft-10).
   if (founding_ && !group_->core()->options().preferred)
     world_.tasks.sleep_until(yield, world_.clock.now() + options().raft.election_timeout);
+  // After `plumbd init`, a majority is late. It must not elect one of its empty nodes.
+  while (founding_ && founding_->is_late() && group_->core()->last_index() <= LogIndex(1))
+    world_.tasks.sleep_until(yield, world_.clock.now() + kCallEvery);
   founding_.reset();
 }
 
@@ -224,8 +234,10 @@ void Attendance::listen_before_founding(Yield& yield) {
   while (!founding_->may_vote(world_.clock.now(), options().greeted())) {
     for (const NodeId node : other_nodes()) send_stamp(node, /*asks=*/true);
     world_.tasks.sleep_until(yield, world_.clock.now() + kCallEvery);
+    if (is_by_command(options())) founding_->confirm();
     const std::set<NodeId> awaited = founding_->awaited(options().greeted());
-    if (world_.clock.now() < explain_at || awaited.empty()) continue;
+    if (world_.clock.now() < explain_at || (awaited.empty() && !founding_->lacks_confirmation()))
+      continue;
     explain_at = Instant::never();
     if (awaited.contains(NodeId())) {
       notice(
@@ -233,10 +245,13 @@ void Attendance::listen_before_founding(Yield& yield) {
           "because that peer may have one; correct the certificates");
       continue;
     }
-    notice("has an empty directory, and bootstraps no store before it knows that node " +
-           std::to_string(awaited.begin()->value) +
-           " has none; check that both run and reach each other. If that node belongs to another "
-           "store, stop it, and start this node again");
+    std::string nodes;
+    for (const NodeId node : awaited)
+      nodes += (nodes.empty() ? "node " : " and node ") + std::to_string(node.value);
+    notice("has an empty directory, and bootstraps no store " +
+           (nodes.empty() ? "by itself, because it cannot ask all members"
+                          : "before it has met " + nodes + " without one") +
+           "; " + sentence_of({Advice::Action::kMeetOrConfirm}));
   }
 }
 

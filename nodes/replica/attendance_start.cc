@@ -169,7 +169,7 @@ void Attendance::prepare_founding() {
   others.erase(world_.self);
   founding_.emplace(witness::Founding::Options{std::move(others),
                                                world_.clock.now() + options().listen_first,
-                                               options().needs_all_founders});
+                                               options().needs_confirmation});
 }
 
 bool Attendance::record_start(Yield& yield) {

@@ -314,8 +314,8 @@ void Replica::start(Yield& yield) {
   for (const auto& [id, group] : groups_) group->start_applying();
   // Data may be an old copy, which no client must see or change.
   // The only founder opens its port when it can serve, because scripts take that for the sign.
-  const bool opens_later =
-      first_->identity() || (attendance_->waits_to_found() && options().members.size() == 1);
+  const bool founds_alone = options().members.size() == 1 && !options().needs_confirmation;
+  const bool opens_later = first_->identity() || (attendance_->waits_to_found() && founds_alone);
   if (!opens_later) clients_->start();
   for (const auto& [id, group] : groups_) group->start_snapshots();
   if (hosted_) hosted_->start();

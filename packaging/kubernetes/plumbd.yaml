@@ -80,7 +80,7 @@ spec:
         - {name: tls, secret: {secretName: plumbd-tls}}
       containers:
         - name: plumbd
-          image: plumbd:0.6.0  # built from packaging/Containerfile
+          image: plumbd:0.7.0  # built from packaging/Containerfile
           env:
             - name: POD
               valueFrom:

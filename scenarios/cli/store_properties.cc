@@ -123,6 +123,7 @@ constexpr Property kProperties[] = {
     {"client-ids", "", "a client that has opened a session gets an id"},
     {"one-store", "", "no client gets an answer from a store that the operator has not asked for"},
     {"last-copy", "", "an acknowledged key is absent only if the operator has given it up"},
+    {"new-revisions", "", "a restored or recovered store begins above all that clients have seen"},
     {"advice-helps", "status", "plumbctl status is right, and its advice leads to a whole store"},
     {"keeps-quorum", "", "a store that has accepted the removal of a node still takes writes"},
     {"keeps-address", "", "no clone takes the place of a member that runs"},

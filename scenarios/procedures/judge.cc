@@ -12,6 +12,7 @@ const trace::Probe kStoreReplaced{"procedures.store_replaced", trace::Probe::Nee
 
 constexpr Duration kAnswerWithin = milliseconds(1500);
 constexpr Duration kGiveWayWithin = seconds(5);
+constexpr Duration kClocksApart = seconds(10);
 
 // The first digit spreads the keys over the partitions.
 std::string name_of(std::int64_t key) {
@@ -45,6 +46,7 @@ std::uint64_t Judge::admit(const Process* process) {
       allow_new_store({});
     } else if (of_new_store_ && (restored_.contains(store) || any_has(&Process::is_on_purpose))) {
       keys_[store] = *of_new_store_;
+      floors_.emplace(store, highest_before_);
     } else if (!site_.uses_init && !any_has(&Process::has_ignored_survivor) &&
                (any_has(&Process::may_have_founded) || founded_empty_.contains(store))) {
       // The limit that docs/operating/bootstrap.md states.
@@ -136,13 +138,35 @@ bool Judge::write(Yield& yield, World& world, const Machine& machine, std::uint3
   const Incarnation before = site_.simulation.incarnation(machine.id);
   const std::size_t index =
       recorder_.invoked(client, checker::Function::kWrite, name_of(key), {checker::Value(key)});
-  const Call call{yield, world, machine.clients, world.clock.now() + kAnswerWithin};
+  std::uint64_t revision = 0;
+  const Call call{yield, world, machine.clients, world.clock.now() + kAnswerWithin, &revision};
   const bool is_done = site_.kind.access(call, name_of(key), /*writes=*/true).value_or(false);
   recorder_.answered(index, is_done ? checker::Outcome::kOk : checker::Outcome::kUnknown);
   if (!is_done || before != site_.simulation.incarnation(machine.id)) return false;
   const std::uint64_t store = admit(site_.process_on(machine));
   if (store != 0 && !has_given_up_) keys_[store].insert(key);
+  if (store != 0 && !site_.kind.is_ring()) check_revision(machine, store, revision);
   return true;
+}
+
+// The limit that docs/operating/backups.md states: a store that has begun by one clock may be
+// ahead of another clock, for as long as they differ.
+std::uint64_t Judge::highest_given() const {
+  std::uint64_t highest = 0;
+  for (const auto& [store, given] : given_) {
+    if (!floors_.contains(store) || site_.simulation.now() > given.since + kClocksApart)
+      highest = std::max(highest, given.highest);
+  }
+  return highest;
+}
+
+void Judge::check_revision(const Machine& machine, std::uint64_t store, std::uint64_t revision) {
+  Given& given = given_.try_emplace(store, Given{site_.simulation.now()}).first->second;
+  given.highest = std::max(given.highest, revision);
+  if (!floors_.contains(store) || revision > floors_.at(store)) return;
+  object("new-revisions", machine.clients.host + " gives a write the revision " +
+                              std::to_string(revision) + ", but a client has got " +
+                              std::to_string(floors_.at(store)) + " before that store began");
 }
 
 bool Judge::read(Yield& yield, World& world, const Machine& machine, std::int64_t key) {
@@ -166,7 +190,10 @@ Judge::Keys Judge::keys_at(const Machine& machine) const {
 
 // After two such commands, either may have made the new store.
 void Judge::allow_new_store(const Keys& keys) {
-  if (!of_new_store_) of_new_store_ = keys;
+  if (!of_new_store_) {
+    of_new_store_ = keys;
+    highest_before_ = highest_given();
+  }
   std::erase_if(*of_new_store_, [&](std::int64_t key) { return !keys.contains(key); });
 }
 

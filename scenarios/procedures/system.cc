@@ -10,6 +10,7 @@
 #include "scenarios/procedures/deadlines.h"
 #include "scenarios/procedures/full_disks.h"
 #include "scenarios/procedures/slow_clients.h"
+#include "scenarios/procedures/survivor.h"
 #include "scenarios/run/sim_cluster.h"
 
 namespace plumbline::procedures {
@@ -117,6 +118,8 @@ class Client final : public Node {
       Plan plan = (has_incident ? draw_incident : draw_procedure)(console.site, any);
       if (context_.random.below(key_for("procedures.restarts_with_flags"), 2) == 0)
         restart_with_flags(plan);
+      if (context_.random.below(key_for("procedures.survivor_lags"), 2) == 1)
+        let_survivor_lag(plan);
       for (std::size_t slips = draw(4); slips > 0; --slips) spoil(plan, console.site, any);
       if (console.site.uses_init && more(2) == 0) add_silence_and_init(plan, console.site, more);
       hands.carry_out(plan);

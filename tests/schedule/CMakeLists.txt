@@ -13,14 +13,14 @@ set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   operating_full_volume partition_small_volumes # operating_full_store, suite_full-disks
   operating_healing # operating_bootstrap, suite_mistakes
   "operating_(one_store|strangers)_(Controller|Partitions)" # the same tests of the other stores
-  "operating_new_cluster_(Controller|Partitions)" # the same
+  "operating_(default_start|new_cluster)_(Controller|Partitions)" # the same
   operating_recipes_JoinTo # operating_recipes_Grown
   packaging_recipes # packaging_nights
   plumbctl_silence_Named # the other cases of plumbctl_silence
   testbed_explorer) # test_scenarios, testbed_daily
 set(tidy "tidy_(banned_calls|dependencies|requirements|style|wording)" test_plants)
 set(first test_.* unsent_requests nodes_storage_.* suite_.*
-  "released(_data_Fifth|_flags|_manual)?" operating_day)
+  "released(_data_Sixth|_flags|_manual)?" operating_day)
 set(more .*)
 
 # These run again under the sanitizers for addresses and undefined behaviour. Seeds and fuzzers

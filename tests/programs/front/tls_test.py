@@ -181,6 +181,7 @@ class Members(tls_nodes.Nodes):
         revoked = self.peer_ca.issue("peer")
         flags += ["--peer-cert-allowed-cn", "peer", "--peer-crl-file", self.peer_ca.revoke(revoked)]
         self.store.launch(1, 2, flags=flags)
+        self.store.confirm(1)
         self.insist(*self.plumbctl(1, "put", "a", "b"))
         trusting = requiring(self.peer_ca, "--peer-")
         for own, reason in [

@@ -8,6 +8,8 @@ endforeach()
 plumbline_script(default_start PROGRAMS CASES Map Mvcc Etcd Controller Partitions Ring Flags)
 plumbline_script(equal_volumes PROGRAMS CASES Short Long)
 plumbline_script(slips PROGRAMS $<TARGET_FILE:clock_ahead>)
+plumbline_script(new_identity PROGRAMS $<TARGET_FILE:clock_ahead>
+  CASES Map Mvcc Controller Partitions EtcdFlags)
 plumbline_script(recipes PROGRAMS CASES Peer JoinTo Grown Etcd NoBootstrap Tls)
 plumbline_script(new_cluster PROGRAMS CASES Map Mvcc Controller Partitions Ring FixedRing Addresses)
 plumbline_script(recovery PROGRAMS CASES LostMajority SoleMember Directories)

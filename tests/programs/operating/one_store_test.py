@@ -59,7 +59,9 @@ class EachStore:
         store = self.store.begin()
         store.kill(3)
         store.do("put", "a0", "0")
-        words = ("partition", "drain") if self.kind == "partition" else ("members", "remove")
+        words = ("members", "remove")
+        if self.kind == "partition":
+            words = ("partition", "drain", "--accept-loss")
         refused = insist(store.ctl, *words, 2, codes=(0, 1, 4), text=True)
         self.assertRegex(refused.stderr, "no quorum.* does not answer")
         store.do("put", "a0", "0")

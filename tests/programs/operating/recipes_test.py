@@ -89,8 +89,8 @@ class Recipes:
             if b"--no-bootstrap" not in store.plumbd("replica", "--help").stdout:
                 self.skipTest("these steps begin with 0.5.0; upgrade_test.py has earlier releases")
             for machine in store:
-                (machine.folder / "plumbd_0.5.0_amd64.deb").symlink_to(former)
-                (machine.folder / "plumbd_0.6.0_amd64.deb").symlink_to(given.programs)
+                (machine.folder / "plumbd_0.6.0_amd64.deb").symlink_to(former)
+                (machine.folder / "plumbd_0.7.0_amd64.deb").symlink_to(given.programs)
             store.create().write("first")
             for recipe in (upgrade, replace_disk, restore, roll_back):
                 recipe(store)

@@ -109,10 +109,8 @@ Status set_snapshot(const std::string& path, ReplicaSettings& settings) {
 
 void add_restore_flags(CLI::App& command, MaintenanceFlags& flags) {
   add_restore_flag(command, flags.restore);
-  adder(command)(
-      "--bump-revision", flags.bump_revision,
-      "what the restore adds to the revision (default: 0 for a snapshot of etcd; for one "
-      "of plumbd, more than can have been lost)")
+  adder(command)("--bump-revision", flags.bump_revision,
+                 "what the restore adds to the revision (default: more than clients can have seen)")
       ->check(CLI::Range(std::int64_t{0}, std::int64_t{etcd_file::kNumberMax}))
       ->needs("--restore")
       ->group(kEtcdOptions);

@@ -159,12 +159,13 @@ void Connections::send_control(const Shared& connection, int side, Duration sile
 }
 
 void Connections::send_packet(const Connection& connection, int side, TrueTime arrival,
-                              UniqueFunction<void()> arrive) {
+                              UniqueFunction<void()> arrive, std::uint64_t bytes) {
   if (const auto held = backlogs_.find({connection.number, side}); held != backlogs_.end()) {
-    return held->second.packets.push_back({arrival, std::move(arrive), engine_.events});
+    return held->second.packets.push_back({arrival, std::move(arrive), engine_.events, bytes});
   }
   const Owner to = connection.ends[other(side)].owner;
-  net_.send_packet(connection.ends[side].owner.machine, to.machine, to, arrival, std::move(arrive));
+  net_.send_packet(connection.ends[side].owner.machine, to.machine, to, arrival, std::move(arrive),
+                   {}, bytes);
 }
 
 // Bytes stay in order, so all that follows on this connection waits too. Other connections go on.
@@ -189,7 +190,7 @@ void Connections::release_backlog(Connection& connection, int side) {
     const Duration spacing = std::min(packet.arrival - backlog.since, kBacklogSpreadMax);
     from.last_arrival = std::max({from.last_arrival, packet.arrival, engine_.now + spacing});
     net_.send_packet(from.owner.machine, to.machine, to, from.last_arrival,
-                     std::move(packet.arrive), packet.sent_in);
+                     std::move(packet.arrive), packet.sent_in, packet.bytes);
   }
 }
 
@@ -293,7 +294,8 @@ bool Connections::send_chunk(const Shared& connection, int side, BytesView bytes
       *connection, side, when,
       [this, connection, side, ticket, blob = Blob(bytes), sent_after = engine_.trace.total()] {
         chunk_arrived(*connection, other(side), blob.view(), sent_after, ticket);
-      });
+      },
+      bytes.size());
   return !breaks;
 }
 

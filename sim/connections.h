@@ -128,6 +128,7 @@ class Connections {
       TrueTime arrival;
       UniqueFunction<void()> arrive;
       std::uint64_t sent_in;  // the number of the event
+      std::uint64_t bytes;
     };
     std::uint32_t fault = 0;
     TrueTime since;
@@ -137,7 +138,7 @@ class Connections {
   void intercept_call(const Shared& connection);
   void release_backlog(Connection& connection, int side);
   void send_packet(const Connection& connection, int side, TrueTime arrival,
-                   UniqueFunction<void()> arrive);
+                   UniqueFunction<void()> arrive, std::uint64_t bytes = 0);
   void send_syn(const Shared& connection, std::uint16_t port);
   void syn_arrived(const Shared& connection, std::uint32_t server, std::uint16_t port);
   // Returns false if the link breaks the connection within this chunk.

@@ -1,7 +1,6 @@
 #include "sim/disk.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "nodes/base/hash.h"
@@ -169,7 +168,7 @@ void SimDisk::crash_in_flight() {
 bool SimDisk::full(const Inode& file, std::uint64_t end) const {
   if (end <= file.reserved()) return false;
   if (machine_.disk_faults.full) return true;
-  const std::uint64_t capacity = machine_.disk_capacity;
+  const std::uint64_t capacity = machine_.capacity_for_node();
   const auto fits = [&] { return machine_.disk.reserved() + end - file.reserved() <= capacity; };
   if (capacity == UINT64_MAX || fits()) return false;
   // A removed file keeps its space until its removal is durable. Before ext4 refuses a write, it
@@ -181,14 +180,9 @@ bool SimDisk::full(const Inode& file, std::uint64_t end) const {
 // The space of removed files counts as free, because full() gets it back for a write that needs it.
 std::uint64_t SimDisk::free_bytes(Yield& /*yield*/) {
   if (machine_.disk_faults.full) return 0;
-  std::uint64_t left = machine_.disk_capacity;
-  if (left == UINT64_MAX) return left;
-  std::set<std::uint64_t> counted;
-  for (const auto& [path, name] : machine_.disk.names()) {
-    if (!name.is_directory() && counted.insert(name.file->id()).second)
-      left -= std::min(left, name.file->reserved());
-  }
-  return left;
+  const std::uint64_t capacity = machine_.capacity_for_node();
+  if (capacity == UINT64_MAX) return capacity;
+  return capacity - std::min(capacity, machine_.disk.named_bytes());
 }
 
 bool SimDisk::full_for_names() const { return machine_.disk_faults.full; }

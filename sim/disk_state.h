@@ -213,6 +213,8 @@ class DiskState {
   const Names& names() const { return names_; }
   const Names& durable_names() const { return durable_names_; }
   std::uint64_t reserved() const;
+  // The same without files that are removed.
+  std::uint64_t named_bytes() const;
 
   Result<std::shared_ptr<Inode>> find(std::string_view path) const;
   Result<std::shared_ptr<Inode>> create(std::string_view path);

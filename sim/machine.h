@@ -39,6 +39,9 @@ struct Machine {
   DiskState disk;
   std::uint64_t disk_serial = 0;  // of its own disk
   std::uint64_t disk_capacity = UINT64_MAX;
+  std::optional<OtherProgram> other_program;
+  std::uint64_t other_bytes = 0;  // the size of its file
+  EventHandle other_poll;
   DiskFaults disk_faults;
   Attempts disk_call_places;  // how often each has occurred under DiskFaults::call_error_ppm
   std::vector<PlannedDamage> planned_damage;
@@ -68,6 +71,8 @@ struct Machine {
     if (!crash_in_disk_call || disk_calls_before_crash-- > 0) return std::nullopt;
     return std::exchange(crash_in_disk_call, std::nullopt);
   }
+  // What the other program leaves of `disk_capacity`.
+  std::uint64_t capacity_for_node();
   bool up() const { return runtime != nullptr; }
   Owner owner() const { return {index, incarnation.value}; }
 };

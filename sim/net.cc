@@ -30,7 +30,11 @@ constexpr trace::Kind kLink{
     "link.set", "link n{a} to n{b}: flags {c:x} (1 blocked, 2 clogged), extra delay {d:ms}"};
 constexpr trace::Kind kLinkChances{"link.chances",
                                    "link n{a} to n{b}: loss {c} ppm, duplicates and resets {d:x}"};
+constexpr trace::Kind kBandwidth{"link.bandwidth",
+                                 "its link carries {a} bytes a second each way (0: no limit)"};
 
+// The real transport drops a message that would make its queue for a peer longer than this.
+constexpr std::uint64_t kQueueBytesMax = 16 << 20;
 // What a lost segment of a stream costs: the usual smallest retransmission time-out of TCP.
 constexpr Duration kRetransmission = milliseconds(200);
 // The longest first pause of the real transport before it dials again.
@@ -57,6 +61,8 @@ class Net::Copy {
     if (net_ != nullptr) net_->let_go(message_, /*delivered=*/false);
   }
   void operator()() { std::exchange(net_, nullptr)->deliver(message_, ticket_); }
+  // It has not left its sender.
+  void discard() { std::exchange(net_, nullptr)->let_go(message_, /*delivered=*/true); }
 
  private:
   Net* net_;
@@ -73,6 +79,12 @@ void Net::add_machine(NodeId id) {
   for (auto& row : links_) {
     while (row.size() < count) row.emplace_back().settings = engine_.options.network;
   }
+  using Parcel = Bottleneck::Parcel;
+  outgoing_.emplace_back(engine_, [this](Parcel one) {
+    Bottleneck& next = incoming_[one.to];
+    next.push(std::move(one));
+  });
+  incoming_.emplace_back(engine_, [](Parcel one) { one.travel(); });
 }
 
 Machine* Net::find(NodeId id) const {
@@ -119,6 +131,8 @@ void Net::send(Machine& from, NodeId to, MessageLabel label, Bytes payload) {
   report(Harm::kBlock, from.index, receiver->index);
   if (way.state.blocked) return drop(from, to, label, Harm::kBlock);
   if (engine_.now < way.reconnects_at) return drop(from, to, label, Harm::kReset);
+  if (way.queued_bytes != 0 && way.queued_bytes + payload.size() > kQueueBytesMax)
+    return drop(from, to, label, Harm::kLoss);
   const std::uint64_t attempt = attempts_.next(label_hash(from, to, label));
   const network::Fate fate = network::decide(
       way.settings, way.state,
@@ -141,13 +155,69 @@ void Net::send(Machine& from, NodeId to, MessageLabel label, Bytes payload) {
       ticket = details->mishaps.note_departure({from.id, to, way.settings, way.state, engine_.now,
                                                 delay, /*is_chunk=*/false, &delay != &first});
     }
-    if (way.state.clogged) {
+    if (is_narrow(from.index, receiver->index)) {
+      queue_message(from, stored, ticket, delay);
+    } else if (way.state.clogged) {
       way.held.push_back({delay, /*packet=*/false, receiver->owner(), Copy(*this, stored, ticket),
                           engine_.events});
     } else {
       engine_.post(engine_.now + delay, receiver->owner(), Copy(*this, stored, ticket));
     }
   }
+}
+
+bool Net::is_narrow(std::uint32_t from, std::uint32_t to) const {
+  return from != to && (outgoing_[from].rate() != 0 || incoming_[to].rate() != 0);
+}
+
+bool Net::has_ended(Owner owner) const {
+  if (owner.machine == Owner::kNobody) return false;
+  const Machine& machine = *machines_[owner.machine];
+  return !machine.up() || machine.incarnation.value != owner.incarnation;
+}
+
+// The queue of the real transport ends with the process at either end.
+void Net::queue_message(const Machine& from, std::uint32_t message, std::uint32_t ticket,
+                        Duration delay) {
+  const Message& stored = messages_[message];
+  const Owner sender = from.owner();
+  const Owner receiver = machines_[stored.to]->owner();
+  const std::uint64_t bytes = stored.payload.size();
+  link(sender.machine, receiver.machine).queued_bytes += bytes;
+  auto travel = [=, this, label = MessageLabel{stored.kind, stored.a, stored.b},
+                 copy = Copy(*this, message, ticket), sent_in = engine_.events]() mutable {
+    Link& way = link(sender.machine, receiver.machine);
+    way.queued_bytes -= bytes;
+    if (!has_ended(sender))
+      return leave_bottleneck(way, {delay, /*packet=*/true, receiver, std::move(copy), sent_in});
+    drop(*machines_[sender.machine], machines_[receiver.machine]->id, label, Harm::kLoss);
+    copy.discard();
+  };
+  outgoing_[sender.machine].push({bytes, receiver.machine,
+                                  [=, this] { return has_ended(sender) || has_ended(receiver); },
+                                  std::move(travel)});
+}
+
+// What has waited in one queue also arrives in that order.
+void Net::leave_bottleneck(Link& way, Held held) {
+  if (way.state.blocked || way.state.clogged) return way.held.push_back(std::move(held));
+  way.packet_floor = std::max(way.packet_floor, engine_.now + held.delay);
+  engine_.queue.push(way.packet_floor, held.owner, std::move(held.arrive), held.sent_in);
+}
+
+void Net::set_bandwidth(const Machine& machine, std::uint64_t bytes_per_second) {
+  if (bandwidth(machine) == bytes_per_second) return;
+  engine_.tell(machine.id, machine.incarnation, kBandwidth, bytes_per_second);
+  outgoing_[machine.index].set_rate(bytes_per_second);
+  incoming_[machine.index].set_rate(bytes_per_second);
+}
+
+std::uint64_t Net::bandwidth(const Machine& machine) const {
+  return incoming_[machine.index].rate();
+}
+
+Duration Net::backlog(const Machine& machine) const {
+  return incoming_[machine.index].backlog() + outgoing_[machine.index].backlog();
 }
 
 void Net::keep_for_later(const Machine& from, const Machine& to, std::uint32_t message,
@@ -270,12 +340,19 @@ void Net::let_go(std::uint32_t message, bool delivered) {
 }
 
 void Net::send_packet(std::uint32_t from, std::uint32_t to, Owner owner, TrueTime arrival,
-                      UniqueFunction<void()> arrive, std::optional<std::uint64_t> sent_in) {
+                      UniqueFunction<void()> arrive, std::optional<std::uint64_t> sent_in,
+                      std::uint64_t bytes) {
   const std::uint64_t event = sent_in.value_or(engine_.events);
   Link& way = link(from, to);
-  if (way.state.clogged || way.state.blocked) {
-    report(Harm::kBlock, from, to);
-    report(Harm::kClog, from, to);
+  report(Harm::kBlock, from, to);
+  report(Harm::kClog, from, to);
+  if (is_narrow(from, to)) {
+    Held held{arrival - engine_.now, /*packet=*/true, owner, std::move(arrive), event};
+    outgoing_[from].push({bytes, to, [this, owner] { return has_ended(owner); },
+                          [this, from, to, held = std::move(held)]() mutable {
+                            leave_bottleneck(link(from, to), std::move(held));
+                          }});
+  } else if (way.state.clogged || way.state.blocked) {
     way.held.push_back({arrival - engine_.now, /*packet=*/true, owner, std::move(arrive), event});
   } else {
     engine_.queue.push(std::max(arrival, way.packet_floor), owner, std::move(arrive), event);

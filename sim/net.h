@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -7,6 +8,7 @@
 #include "network/model/link.h"
 #include "nodes/world/transport.h"
 #include "sim/attempts.h"
+#include "sim/bottleneck.h"
 #include "sim/engine.h"
 
 namespace plumbline::sim {
@@ -39,7 +41,8 @@ class Net {
   // What a stream sends: it is never lost, stalls while the link is blocked or clogged, and arrives
   // after `delay` otherwise.
   void send_packet(std::uint32_t from, std::uint32_t to, Owner owner, TrueTime arrival,
-                   UniqueFunction<void()> arrive, std::optional<std::uint64_t> sent_in = {});
+                   UniqueFunction<void()> arrive, std::optional<std::uint64_t> sent_in = {},
+                   std::uint64_t bytes = 0);
   // A packet's delay under the link as it is now. Loss costs a retransmission, not the packet.
   Duration packet_delay(std::uint32_t from, std::uint32_t to, const Key& key);
   // For a complete trace: returns the ticket of Mishaps for a chunk that is sent now.
@@ -50,6 +53,10 @@ class Net {
   void set_state(std::uint32_t from, std::uint32_t to, const network::LinkState& state);
   const network::LinkState& state(std::uint32_t from, std::uint32_t to) const;
   void set_settings(std::uint32_t from, std::uint32_t to, const network::LinkSettings& settings);
+  // See Simulation::set_bandwidth().
+  void set_bandwidth(const Machine& machine, std::uint64_t bytes_per_second);
+  std::uint64_t bandwidth(const Machine& machine) const;
+  Duration backlog(const Machine& machine) const;
 
  private:
   static constexpr std::uint32_t kAbsent = UINT32_MAX;
@@ -83,12 +90,18 @@ class Net {
                              // overtake them
     TrueTime last_arrival;   // of its messages; zero: it has carried none
     TrueTime reconnects_at;  // after a reset
+    std::uint64_t queued_bytes = 0;  // of its messages that wait in a bottleneck
   };
 
   Link& link(std::uint32_t from, std::uint32_t to);
   const Link& link(std::uint32_t from, std::uint32_t to) const;
   bool close_connection(const Machine& from, const Machine& to);
   void release(Link& link);
+  bool is_narrow(std::uint32_t from, std::uint32_t to) const;
+  bool has_ended(Owner owner) const;
+  void queue_message(const Machine& from, std::uint32_t message, std::uint32_t ticket,
+                     Duration delay);
+  void leave_bottleneck(Link& way, Held held);
   void report(Harm harm, std::uint32_t from, std::uint32_t to);
   void keep_for_later(const Machine& from, const Machine& to, std::uint32_t message, Hold& hold);
   void drop(const Machine& from, NodeId to, const MessageLabel& label, Harm why);
@@ -104,6 +117,8 @@ class Net {
   std::vector<std::uint32_t> free_;
   std::vector<std::vector<Link>> links_;  // by the indices of sender and receiver
   std::vector<std::uint32_t> index_of_;   // by id; kAbsent where there is no node
+  std::deque<Bottleneck> outgoing_;       // by the index of the machine
+  std::deque<Bottleneck> incoming_;
   Attempts attempts_;
   OnMessage on_message_;
   OnHarm on_harm_;

@@ -50,6 +50,14 @@ struct DiskFaults {
   friend bool operator==(const DiskFaults&, const DiskFaults&) = default;
 };
 
+// A program beside the node, whose file grows into the free space of the volume.
+struct OtherProgram {
+  Duration every = {};            // between two looks at the free space; zero: it takes it at once
+  std::uint64_t floor_bytes = 0;  // that it leaves free
+
+  friend bool operator==(const OtherProgram&, const OtherProgram&) = default;
+};
+
 // Drawn for each node once: its rate is within +-drift_ppm_max, its wall clock within
 // +-wall_offset_max of the truth.
 struct ClockSettings {

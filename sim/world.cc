@@ -252,6 +252,14 @@ void Simulation::set_link_settings(NodeId from, NodeId to, const network::LinkSe
   net_->set_settings(machine(from).index, machine(to).index, settings);
 }
 
+void Simulation::set_bandwidth(NodeId id, std::uint64_t bytes_per_second) {
+  net_->set_bandwidth(machine(id), bytes_per_second);
+}
+
+std::uint64_t Simulation::bandwidth(NodeId id) const { return net_->bandwidth(machine(id)); }
+
+Duration Simulation::link_backlog(NodeId id) const { return net_->backlog(machine(id)); }
+
 void Simulation::reset_connections(NodeId id) {
   engine_->tell(id, machine(id).incarnation, kResets);
   connections_->reset_all_of(machine(id));

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -105,6 +106,12 @@ class Simulation {
   void set_link(NodeId from, NodeId to, const network::LinkState& state);
   const network::LinkState& link(NodeId from, NodeId to) const;
   void set_link_settings(NodeId from, NodeId to, const network::LinkSettings& settings);
+  // Limits what the node sends, and what it receives, to this rate each. All its messages and
+  // streams share one queue for each direction. Zero: no limit.
+  void set_bandwidth(NodeId id, std::uint64_t bytes_per_second);
+  std::uint64_t bandwidth(NodeId id) const;
+  // How long a request to the node and its answer would wait in these queues now.
+  Duration link_backlog(NodeId id) const;
   // Breaks every stream of the node, at whatever byte they are.
   void reset_connections(NodeId id);
 
@@ -123,6 +130,9 @@ class Simulation {
   void set_disk_faults(NodeId id, const DiskFaults& faults);
   // In place of DiskSettings::capacity_bytes. Files that exceed it stay, but cannot grow.
   void set_disk_capacity(NodeId id, std::uint64_t bytes);
+  std::uint64_t disk_capacity(NodeId id) const;
+  // With none, the file of the last one is removed.
+  void set_other_program(NodeId id, const std::optional<OtherProgram>& program);
   const DiskFaults& disk_faults(NodeId id) const;
   // Flips one bit of a durable sector in the area; `which` decides where, under purposes of its own
   // (disk.rot_sector, disk.rot_bit). False when there is no byte to rot.

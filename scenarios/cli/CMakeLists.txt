@@ -14,7 +14,7 @@ target_link_libraries(scenarios_cli PUBLIC plumbline_flags scenarios_run scenari
 add_executable(plumbline ${own})
 target_link_libraries(plumbline PRIVATE plumbline_flags scenarios_cli scenarios_map scenarios_mvcc
   scenarios_controller scenarios_ring scenarios_partition scenarios_procedures scenarios_model
-  scenarios_programs scenarios_servers scenarios_commands scenarios_supervisor
+  scenarios_programs scenarios_repairs scenarios_servers scenarios_commands scenarios_supervisor
   sim_tripwire sim_rocksdb ${CMAKE_DL_LIBS})
 plumbline_use_jemalloc(plumbline)
 # Otherwise the process of each seed looks up the functions of shared libraries again.

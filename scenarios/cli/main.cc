@@ -13,6 +13,7 @@
 #include "scenarios/procedures/system.h"
 #include "scenarios/programs/child.h"
 #include "scenarios/programs/program_system.h"
+#include "scenarios/repairs/system.h"
 #include "scenarios/servers/server_system.h"
 #include "scenarios/stores/controller/controller_system.h"
 #include "scenarios/stores/etcd/mvcc_system.h"
@@ -43,7 +44,8 @@ int main(int argc, char** argv) {
   std::vector<System> all;
   std::vector<std::vector<std::string>> store_suites;
   for (const auto& [system, suites] : stores) {
-    all.push_back(plumbline::servers::with_servers(plumbline::procedures::with_procedures(system)));
+    System whole = plumbline::repairs::with_repairs(plumbline::procedures::with_procedures(system));
+    all.push_back(plumbline::servers::with_servers(std::move(whole)));
     store_suites.push_back(suites);
   }
   all.push_back(plumbline::programs::program_system());

@@ -11,6 +11,7 @@
 #include "nodes/base/keyed_random.h"
 #include "nodes/base/time.h"
 #include "nodes/base/unique_function.h"
+#include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario.h"
 
 namespace plumbline::scenarios {
@@ -37,6 +38,7 @@ struct DiskFault {
   bool lies_about_sync = false;  // control only: says synced, keeps nothing
   bool reuses_space = false;     // if it is full: what a node frees, it can use again
   std::uint64_t call_error_ppm = 0;
+  std::optional<SpaceTaking> other_program = {};
 };
 
 class Group;
@@ -89,6 +91,8 @@ class Cluster {
 
   virtual void set_link(NodeId from, NodeId to, const LinkFault& fault) = 0;
   virtual void reset_connections(NodeId node) = 0;
+  // In each direction; zero: no limit. Only a simulated cluster has it.
+  virtual void set_bandwidth(NodeId /*node*/, std::uint64_t /*bytes_per_second*/) {}
 
   virtual void set_clock_drift(NodeId node, std::int64_t ppm) = 0;
   virtual void step_wall_clock(NodeId node, Duration by) = 0;

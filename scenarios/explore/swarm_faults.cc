@@ -28,6 +28,8 @@ constexpr std::int64_t kOnceUs = 9'000 * kUsPerMs;
 // Damages that are to be met together lie so close, and everybody starts again so soon after.
 constexpr std::int64_t kGatheredUs = 50 * kUsPerMs;
 constexpr std::int64_t kMetUs = 500 * kUsPerMs;
+// A store waits for some seconds before it repairs itself, and the repair takes some more.
+constexpr Range kRepairUs(12'000 * kUsPerMs, 40'000 * kUsPerMs);
 // Whatever strikes, strikes after every node was started once.
 constexpr std::int64_t kFirstUs = kUsPerMs;
 
@@ -367,6 +369,7 @@ class FaultDraw {
   }
   std::int64_t patience_us(FaultKind kind) const {
     if (needs_a_working_group(kind)) return kOnceUs;
+    if (shape_of(kind).has(FaultShape::kOutlastsRepairs)) return kRepairUs.low;
     if (family_of(kind) == FaultFamily::kMembership) return kChangeUs;
     if (!damages_writes(kind)) return 0;
     return swarm_.damage_once ? kOnceUs : kWriteUs;
@@ -401,6 +404,7 @@ class FaultDraw {
     if (shape.family == FaultFamily::kMembership)
       range = {range.low + kChangeUs, range.high + kChangeUs};
     if (damages_writes(shape.kind)) range = {range.low + kWriteUs, range.high + kWriteUs};
+    if (shape.has(FaultShape::kOutlastsRepairs)) range = kRepairUs;
     // Other mistakes wait for its end, and an old copy strikes only then.
     if (shape.family == FaultFamily::kOperator) left_us = (left_us + 5) / 6;
     // Several leaders in a row.

@@ -47,6 +47,14 @@ std::vector<GroupId> AllGroups::groups() const {
   return all;
 }
 
+std::map<GroupId, RaftInvariants::Copy> AllGroups::copies_on(NodeId node) const {
+  std::map<GroupId, RaftInvariants::Copy> copies;
+  for (const auto& [id, group] : groups_) {
+    if (auto copy = group.copy_on(node)) copies.emplace(id, std::move(*copy));
+  }
+  return copies;
+}
+
 std::optional<Violation> AllGroups::violation() const {
   for (const auto& [id, group] : groups_) {
     std::optional<Violation> found = group.violation();

@@ -24,6 +24,10 @@ class AllGroups {
 
   // Also those that have ended.
   std::vector<GroupId> groups() const;
+  std::map<GroupId, RaftInvariants::Copy> copies_on(NodeId node) const;
+  std::map<NodeId, ReplicaId> holders_of(GroupId group, LogIndex committed) const {
+    return groups_.at(group).holders_of(committed);
+  }
   std::optional<Violation> violation() const;
   std::uint64_t durable_images_checked() const;
 

@@ -23,6 +23,11 @@ void RaftInvariants::observe_commit(Mirror& mirror, const raft::Raft& core) {
     }
   }
   mirror.commit = core.commit();
+  if (violation_ || committed_.empty()) return;
+  const LogIndex configured = committed_.back().configuration;
+  if (configured == members_index_ || core.commit() < configured) return;
+  members_ = core.meta_at(core.commit()).configuration;
+  members_index_ = configured;
 }
 
 // Nobody has seen this index committed before. The configuration's entry 1 is committed by

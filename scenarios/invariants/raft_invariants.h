@@ -52,6 +52,17 @@ class RaftInvariants {
   using IsLeftOut = std::function<bool(NodeId)>;
   void leave_out(IsLeftOut is_left_out) { is_left_out_ = std::move(is_left_out); }
 
+  // What a member has of this group.
+  struct Copy {
+    raft::Configuration members;  // the latest that are committed
+    LogIndex last = {};           // the last committed entry that it has synced; zero: none
+    bool needs_snapshot = false;  // another replica has compacted the entry after that
+  };
+  // Nothing if the node has no seat in the group.
+  std::optional<Copy> copy_on(NodeId node) const;
+  // The replicas that have synced this committed entry, also on a disk that is lost since.
+  std::map<NodeId, ReplicaId> holders_of(LogIndex committed) const;
+
  private:
   Mirror* find(NodeId node);
   Mirror* find(ReplicaId replica);
@@ -121,6 +132,8 @@ class RaftInvariants {
     LogIndex configuration;  // the last configuration entry up to this one
   };
   std::vector<Committed> committed_;
+  raft::Configuration members_;  // at the last of them
+  LogIndex members_index_;
   struct Digest {
     std::uint64_t digest = 0;
     NodeId node;

@@ -52,6 +52,10 @@ bool start_full(Torment& torment, const Fault& fault) {
   return struck;
 }
 
+bool start_other_program(Torment& torment, const Fault& fault) {
+  return strike(torment, fault, {.other_program = other_program_of(fault)});
+}
+
 bool start_lies(Torment& torment, const Fault& fault) {
   return strike(torment, fault, {.lies_about_sync = true});
 }
@@ -117,6 +121,7 @@ constexpr NemesisEntry kDiskNemeses[] = {
     {FaultKind::kDiskSyncError, start_sync_error, any_target_up, true},
     {FaultKind::kDiskCallError, start_call_error, any_target_up, true},
     {FaultKind::kDiskFull, start_full, any_target_up, true},
+    {FaultKind::kOtherProgram, start_other_program, any_target_up, true},
     {FaultKind::kBitRot, start_rot},
     {FaultKind::kLostWrite, start_bad_writes, did_damage, true},
     {FaultKind::kMisdirectedWrite, start_bad_writes, did_damage, true},

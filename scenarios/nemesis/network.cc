@@ -59,6 +59,12 @@ bool start_clog(Torment& torment, const Fault& fault) {
   return strike_links(torment, fault, {.clogged = true});
 }
 
+bool start_narrow_link(Torment& torment, const Fault& fault) {
+  for (const NodeId node : torment.targets(fault))
+    torment.narrow(fault.id, node, static_cast<std::uint64_t>(fault.amount));
+  return any_target_up(torment, fault);
+}
+
 bool start_reset(Torment& torment, const Fault& fault) {
   const std::vector<NodeId> nodes = torment.targets(fault);
   const bool up = torment.any_up(nodes);
@@ -72,6 +78,7 @@ constexpr NemesisEntry kNetworkNemeses[] = {
     {FaultKind::kDuplicate, start_duplicate},
     {FaultKind::kSlowLink, start_slow_link},
     {FaultKind::kOneWayDelay, start_one_way_delay},
+    {FaultKind::kNarrowLink, start_narrow_link, any_target_up},
     {FaultKind::kClog, start_clog},
     {FaultKind::kResetConnections, start_reset},
 };

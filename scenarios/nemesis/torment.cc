@@ -28,6 +28,10 @@ void add(DiskFault& whole, const DiskFault& part) {
   if (part.full) whole.reuses_space = part.reuses_space && (whole.reuses_space || !whole.full);
   whole.full |= part.full;
   whole.lies_about_sync |= part.lies_about_sync;
+  if (!part.other_program) return;
+  const SpaceTaking before = whole.other_program.value_or(*part.other_program);
+  whole.other_program = {std::min(before.every, part.other_program->every),
+                         std::min(before.floor_bytes, part.other_program->floor_bytes)};
 }
 
 Key damage_key(std::uint32_t fault, NodeId node, std::uint64_t n) {
@@ -79,6 +83,7 @@ bool Torment::clear(std::uint32_t fault) {
     apply_link(link);
     changed = true;
   }
+  for (const auto& [node, effect] : bandwidths_.take_all(fault)) apply_bandwidth(node);
   for (const auto& [node, effect] : disks_.take_all(fault)) apply_disk(node);
   for (const auto& [node, effect] : drifts_.take_all(fault)) apply_drift(node);
   for (const auto& [node, effect] : processors_.take_all(fault)) apply_processor(node);
@@ -139,6 +144,18 @@ bool Torment::unlink(std::uint32_t fault, NodeId from, NodeId to) {
   if (same(before, link_now(link))) return false;
   apply_link(link);
   return true;
+}
+
+void Torment::narrow(std::uint32_t fault, NodeId node, std::uint64_t bytes_per_second) {
+  bandwidths_.put(node, fault, bytes_per_second);
+  apply_bandwidth(node);
+}
+
+void Torment::apply_bandwidth(NodeId node) {
+  const auto narrowest = [](std::uint64_t& whole, std::uint64_t part) {
+    whole = whole == 0 ? part : std::min(whole, part);
+  };
+  cluster_.set_bandwidth(node, bandwidths_.combined(node, std::uint64_t{0}, narrowest));
 }
 
 void Torment::disk(std::uint32_t fault, NodeId node, const DiskFault& effect) {

@@ -44,6 +44,7 @@ class Torment {
 
   bool link(std::uint32_t fault, NodeId from, NodeId to, const LinkFault& effect);
   bool unlink(std::uint32_t fault, NodeId from, NodeId to);
+  void narrow(std::uint32_t fault, NodeId node, std::uint64_t bytes_per_second);
   void disk(std::uint32_t fault, NodeId node, const DiskFault& effect);
   void drift(std::uint32_t fault, NodeId node, std::int64_t ppm);
   // `corrected`: the wall clock jumps back when the fault is cleared.
@@ -109,6 +110,7 @@ class Torment {
   LinkFault link_now(const Link& link) const;
   void apply_link(const Link& link) { cluster_.set_link(link.first, link.second, link_now(link)); }
   void undo_now(std::size_t which);
+  void apply_bandwidth(NodeId node);
   void apply_disk(NodeId node);
   void apply_drift(NodeId node);
   void apply_processor(NodeId node);
@@ -122,6 +124,7 @@ class Torment {
   std::optional<TrueTime> operators_rest_;
   Overlay<NodeId, bool> doomed_;
   Overlay<Link, LinkFault> links_;
+  Overlay<NodeId, std::uint64_t> bandwidths_;
   Overlay<NodeId, DiskFault> disks_;
   Overlay<NodeId, std::int64_t> drifts_;
   Overlay<NodeId, std::uint64_t> processors_;

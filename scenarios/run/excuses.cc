@@ -32,7 +32,9 @@ bool fails_disk_calls(FaultKind kind) {
          kind == kDiskCallError;
 }
 
-bool fills_the_disk(FaultKind kind) { return kind == FaultKind::kDiskFull; }
+bool fills_the_disk(FaultKind kind) {
+  return kind == FaultKind::kDiskFull || kind == FaultKind::kOtherProgram;
+}
 
 // The judges of halts ask from the node's last start on, so a restart uses those excuses up.
 Terms terms_of(Excuse excuse) {
@@ -131,7 +133,7 @@ bool Excuses::is_among_faults(TrueTime from, TrueTime to) const {
 // Other faults may keep a node from noticing that space is back, or its peers from learning that.
 bool Excuses::may_lack_space(NodeId node, TrueTime from, TrueTime to) const {
   const auto has_filled = [&](const FaultPeriod& period) {
-    return period.fault.kind == FaultKind::kDiskFull && period.started <= to &&
+    return fills_the_disk(period.fault.kind) && period.started <= to &&
            strikes_node(period.fault, node);
   };
   return cluster_.scenario().disk.capacity_kib.low != 0 ||

@@ -24,6 +24,9 @@ class Excuses final : public Umpire {
  public:
   explicit Excuses(const SimCluster& cluster) : cluster_(cluster) {}
 
+  // For a workload that judges by the simulator's own facts.
+  const SimCluster& cluster() const { return cluster_; }
+
   bool excuses(Excuse excuse, NodeId node, TrueTime since) override;
   bool excuses_between(Excuse excuse, NodeId node, TrueTime from, TrueTime to);
   void skip(const std::string& check) override { ++skipped_[check]; }

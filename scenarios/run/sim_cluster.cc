@@ -163,7 +163,8 @@ void SimCluster::freeze_wall_clock(NodeId node, bool frozen) {
 
 void SimCluster::set_disk_fault(NodeId node, const DiskFault& fault) {
   const bool harmless = fault.write_error_ppm == 0 && fault.read_error_ppm == 0 &&
-                        fault.sync_error_ppm == 0 && fault.call_error_ppm == 0 && !fault.full;
+                        fault.sync_error_ppm == 0 && fault.call_error_ppm == 0 && !fault.full &&
+                        !fault.other_program;
   if (!harmless) tormented_.insert(node);
   if (fault.reuses_space && limited_.insert(node).second)
     simulation_.set_disk_capacity(node, simulation_.disk(node).reserved());
@@ -171,6 +172,9 @@ void SimCluster::set_disk_fault(NodeId node, const DiskFault& fault) {
     const auto kib = static_cast<std::uint64_t>(scenario().disk.capacity_kib.low);
     simulation_.set_disk_capacity(node, kib == 0 ? UINT64_MAX : kib << 10);
   }
+  std::optional<sim::OtherProgram> program;
+  if (const auto& taking = fault.other_program) program = {taking->every, taking->floor_bytes};
+  simulation_.set_other_program(node, program);
   simulation_.set_disk_faults(node,
                               {.read_error_ppm = static_cast<std::uint32_t>(fault.read_error_ppm),
                                .write_error_ppm = static_cast<std::uint32_t>(fault.write_error_ppm),

@@ -166,6 +166,9 @@ class SimCluster : public Cluster {
   void set_processor_percent(NodeId node, std::uint64_t percent) override;
   void set_link(NodeId from, NodeId to, const LinkFault& fault) override;
   void reset_connections(NodeId node) override { simulation_.reset_connections(node); }
+  void set_bandwidth(NodeId node, std::uint64_t bytes_per_second) override {
+    simulation_.set_bandwidth(node, bytes_per_second);
+  }
   void set_clock_drift(NodeId node, std::int64_t ppm) override;
   void step_wall_clock(NodeId node, Duration by) override { simulation_.step_wall_clock(node, by); }
   void freeze_wall_clock(NodeId node, bool frozen) override;

@@ -184,7 +184,8 @@ std::unique_ptr<Node> ServerCluster::make_client(const scenarios::Workload& work
 }
 
 // Reads come from the page cache, and TCP hides duplicates. A node without its disk needs an
-// operator, and marks exist only in our own code.
+// operator, and marks exist only in our own code. Nothing counts the calls that meet a narrow link
+// or another program.
 bool ServerCluster::can(FaultKind kind) const {
   using enum FaultKind;
   if (kind == kLeaderHunt && !has_script_clients()) return system().has_raft_settings;
@@ -193,7 +194,8 @@ bool ServerCluster::can(FaultKind kind) const {
   if (kind == kClientPause) return has_script_clients();
   if (const std::optional<bool> by_script = file().can_make(kind)) return *by_script;
   return SimCluster::can(kind) && kind != kStaleRead && kind != kDuplicate && kind != kWipe &&
-         kind != kDiskCallError && family_of(kind) != scenarios::FaultFamily::kMoment;
+         kind != kDiskCallError && kind != kNarrowLink && kind != kOtherProgram &&
+         family_of(kind) != scenarios::FaultFamily::kMoment;
 }
 
 void ServerCluster::start(NodeId node) {

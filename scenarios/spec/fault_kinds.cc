@@ -229,6 +229,18 @@ constexpr FaultShape kShapes[] = {
      "A node loses power, or is killed, just before a change or a sync of a file. Only the "
      "simulator makes it.",
      kNotSimulated | kTakesDown},
+    {kNarrowLink, "narrow-link", kNet, Targets::kSeat, kSpan, 1'000, 1'000 * kMillion,
+     "bytes a second",
+     "The link of the node carries only this much in each direction. Its messages and connections "
+     "wait in one queue.",
+     kOnlyIfNamed | kMayBeAimed | kOutlastsRepairs, kApplied,
+     levels({200'000, 1'000'000}, {80'000, 200'000}, {10'000, 40'000})},
+    {kOtherProgram, "other-program", kDsk, kNodes, kSpan, 0, 3,
+     "0: all, at once; 1: all, every 100 ms; 2: all but 32 KiB, at once; 3: all but 32 KiB, every "
+     "100 ms",
+     "Another program takes the space that is or becomes free on the disks. Its file is removed at "
+     "the end.",
+     kOnlyIfNamed | kAimed | kOutlastsRepairs, kApplied, levels({2, 3}, {0, 3}, {0, 1})},
 };
 
 constexpr bool in_order() {
@@ -238,7 +250,7 @@ constexpr bool in_order() {
   return true;
 }
 static_assert(in_order(), "shape_of() indexes by kind");
-static_assert(std::size(kShapes) == static_cast<std::size_t>(kCrashAtCall) + 1);
+static_assert(std::size(kShapes) == static_cast<std::size_t>(kOtherProgram) + 1);
 
 }  // namespace
 
@@ -252,7 +264,8 @@ std::uint32_t FaultShape::nodes_min() const {
     case Targets::kPair: return 2;
     case Targets::kAny: return kind == kLateMessage || kind == kLateDuplicate ? 2 : 1;
     case Targets::kBridge: return 3;
-    case Targets::kSeat: return kind == kAddMember || kind == kPromoteMember ? 1 : 3;
+    case Targets::kSeat:
+      return kind == kAddMember || kind == kPromoteMember || kind == kNarrowLink ? 1 : 3;
   }
   return 1;
 }
@@ -278,7 +291,8 @@ bool may_be_triggered(FaultKind kind) {
   const FaultShape& shape = shape_of(kind);
   if (kind == kLeaderHunt || kind == kBridgePartition || kind == kChainedPartition) return false;
   if (!is_simulated(kind)) return false;
-  return shape.family == kNet || shape.family == kProc || kind == kDiskSlow;
+  return shape.family == kNet || shape.family == kProc || kind == kDiskSlow ||
+         kind == kOtherProgram;
 }
 
 bool fails_calls(FaultKind kind) {
@@ -307,6 +321,12 @@ bool may_stay(FaultKind kind) { return shape_of(kind).has(kMayStay); }
 std::vector<std::uint32_t> outside_of(const Fault& fault) {
   if (shape_of(fault.kind).targets == Targets::kPair) return {fault.nodes.front()};
   return fault.nodes;
+}
+
+SpaceTaking other_program_of(const Fault& fault) {
+  PLUMB_ASSERT(fault.kind == kOtherProgram);
+  return {.every = fault.amount % 2 == 0 ? Duration() : milliseconds(100),
+          .floor_bytes = fault.amount < 2 ? 0U : 32U << 10};
 }
 
 std::optional<FaultKind> fault_kind_named(std::string_view name) {

@@ -61,6 +61,7 @@ struct FaultShape {
     kDamages = 1 << 10,   // see damages()
     kDestroys = 1 << 11,  // it removes data for good
     kNeedsGroup = 1 << 12,
+    kOutlastsRepairs = 1 << 13,  // a swarm lets it last for tens of seconds
   };
 
   FaultKind kind;
@@ -121,6 +122,14 @@ bool may_stay(FaultKind kind);
 std::vector<std::uint32_t> outside_of(const Fault& fault);
 // The same for all faults of a drawn scenario that stay.
 std::set<NodeId> nodes_with_staying_faults(const Scenario& scenario);
+// How the program of a fault `other-program` takes space.
+struct SpaceTaking {
+  Duration every = {};            // zero: at once
+  std::uint64_t floor_bytes = 0;  // that it leaves free
+
+  friend bool operator==(const SpaceTaking&, const SpaceTaking&) = default;
+};
+SpaceTaking other_program_of(const Fault& fault);
 std::optional<FaultKind> fault_kind_named(std::string_view name);
 const char* name_of(Targets targets);
 

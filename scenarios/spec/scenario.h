@@ -98,6 +98,8 @@ enum class FaultKind {
   kDiskCallError,
   kPreempt,
   kCrashAtCall,
+  kNarrowLink,
+  kOtherProgram,
 };
 
 enum class FaultFamily {

@@ -23,7 +23,7 @@ inline bool operator==(const DiskFault& a, const DiskFault& b) {
   return a.write_error_ppm == b.write_error_ppm && a.read_error_ppm == b.read_error_ppm &&
          a.sync_error_ppm == b.sync_error_ppm && a.slow_percent == b.slow_percent &&
          a.call_error_ppm == b.call_error_ppm && a.full == b.full &&
-         a.lies_about_sync == b.lies_about_sync;
+         a.lies_about_sync == b.lies_about_sync && a.other_program == b.other_program;
 }
 
 // A cluster that does nothing but keep what it was told, and a queue of calls to come.
@@ -36,6 +36,7 @@ class FakeCluster : public Cluster, public Group {
     bool frozen = false;
     bool halts = false;
     std::uint64_t processor_percent = 100;
+    std::uint64_t bandwidth = 0;
     std::int64_t drift_ppm = 0;
     Duration wall_step;
     DiskFault disk;
@@ -145,6 +146,9 @@ class FakeCluster : public Cluster, public Group {
   void resume(NodeId id) override {
     told("resume", id);
     state_[id].paused = false;
+  }
+  void set_bandwidth(NodeId id, std::uint64_t bytes_per_second) override {
+    state_[id].bandwidth = bytes_per_second;
   }
   void set_processor_percent(NodeId id, std::uint64_t percent) override {
     state_[id].processor_percent = percent;

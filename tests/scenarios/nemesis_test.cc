@@ -425,6 +425,19 @@ TEST_F(NemesisTest, DiskFaultsOfANodeComposeAndEndOneByOne) {
   EXPECT_EQ(cluster_.node(1).disk, (DiskFault{.slow_percent = 500}));
 }
 
+TEST_F(NemesisTest, TheNarrowestLinkAndTheGreediestProgramCount) {
+  arm({fault(1, FaultKind::kNarrowLink, 10, 40, {1}, 9'000),
+       fault(2, FaultKind::kNarrowLink, 20, 30, {1}, 2'000),
+       fault(3, FaultKind::kOtherProgram, 10, 40, {1}, 1),
+       fault(4, FaultKind::kOtherProgram, 20, 30, {1}, 2)});
+  run_until_ms(25);
+  EXPECT_EQ(cluster_.node(1).bandwidth, 2'000U);
+  EXPECT_EQ(cluster_.node(1).disk.other_program, SpaceTaking());
+  run_until_ms(35);
+  EXPECT_EQ(cluster_.node(1).bandwidth, 9'000U);
+  EXPECT_EQ(cluster_.node(1).disk.other_program, SpaceTaking{.every = milliseconds(100)});
+}
+
 TEST_F(NemesisTest, ANodeThatStoppedOverADiskFaultIsStartedAtItsEnd) {
   for (const FaultKind kind : {FaultKind::kDiskWriteError, FaultKind::kDiskReadError,
                                FaultKind::kDiskSyncError, FaultKind::kDiskFull}) {

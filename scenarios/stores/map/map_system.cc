@@ -43,8 +43,9 @@ std::unique_ptr<replica::Replica> make_map_member(const Scenario& scenario, Worl
   for (std::uint32_t i = 1; i < groups.size(); ++i) groups[i].group = GroupId(i + 1);
   std::optional<service::FrontOptions> front;
   for (const WorkloadSpec& workload : scenario.workloads) {
-    if (!scenario.restore && workload.kind != kMonitorWorkload && workload.kind != kBackupWorkload)
-      continue;
+    const bool speaks_http = workload.kind == kMonitorWorkload ||
+                             workload.kind == kBackupWorkload || workload.kind == "visitor";
+    if (!scenario.restore && !speaks_http) continue;
     front = {.origins = service::policy_without_pages(options, {})};
   }
   return std::make_unique<map::Node>(world, groups, std::move(front));

@@ -247,6 +247,8 @@ void RaftCluster::add_to(RunResult& result) const {
 void RaftCluster::after_event(NodeId node) {
   follow_healing(node);
   invariants_.after_event(node);
+  if (auto finding = deletions_.after_event(node, is_forgetful(node)))
+    fail(finding->property, std::move(finding->sentence));
   if (planned_cost_ && !failure_) check_planned_cost(node);
   if (scenario().strict && identities_.contains(node) && !is_up(node)) check_stop_note(node);
 }

@@ -12,6 +12,7 @@
 #include "scenarios/cluster/group.h"
 #include "scenarios/invariants/all_groups.h"
 #include "scenarios/run/sim_cluster.h"
+#include "scenarios/stores/raft/deletion_check.h"
 #include "scenarios/stores/raft/planned_cost.h"
 #include "scenarios/stores/raft/replica_system.h"
 #include "sim/disk_state.h"
@@ -167,6 +168,7 @@ class RaftCluster : public SimCluster, public Group {
   std::uint64_t other_stores_ = 0;
   std::uint32_t fixed_groups_;
   AllGroups invariants_;
+  DeletionCheck deletions_{*this, invariants_};
   std::optional<PlannedCost> planned_cost_;  // of the first group, where the limits apply
   std::optional<Violation> failure_;         // of the checks of this class
   std::map<std::pair<std::uint32_t, NodeId>, Copy> copies_;  // by fault and node

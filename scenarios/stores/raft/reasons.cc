@@ -101,6 +101,13 @@ bool was_other_store(const Refused& refused) {
          Refused{so_far, refused.cluster, refused.check, refused.history}.had(kHasOtherDisk);
 }
 
+// A leader says so of a follower. A member says so of itself, which takes a fault or a small disk.
+bool was_lagging(const Refused& refused) {
+  const sim::Request& request = refused.request;
+  return refused.had(kHasLaggard | kGetsSnapshot, request.server) || was_unavailable(refused) ||
+         refused.cluster.excuses().may_lack_space(request.server, request.began, request.ended);
+}
+
 std::vector<Reason> shared_reasons() {
   const auto at_server = [](FactFlag flag) {
     return [flag](const Refused& one) { return one.had(flag, one.request.server); };
@@ -116,7 +123,7 @@ std::vector<Reason> shared_reasons() {
       {why::kLearner, [](const Refused& one) { return has_lacked(one, kIsVoter); }},
       {why::kMembersChanging, at_server(kChangesMembers)},
       {why::kMembersChanged, have_members_changed},
-      {why::kLaggard, at_server(kHasLaggard)},
+      {why::kLaggard, was_lagging},
   };
 }
 

@@ -56,6 +56,12 @@ TEST_F(OtherProgramOnDisk, LeavesItsFloorButGivesNothingBack) {
   EXPECT_EQ(free(), 4U << 10);
 }
 
+TEST_F(OtherProgramOnDisk, CountsAmongTheUsedBytes) {
+  EXPECT_EQ(node_.disk().used_bytes(Yield::never()), 2 * kFile);
+  run(OtherProgram{.floor_bytes = kFile});
+  EXPECT_EQ(node_.disk().used_bytes(Yield::never()), 3 * kFile);
+}
+
 TEST_F(OtherProgramOnDisk, OutlivesTheNode) {
   run(OtherProgram{});
   node_.power_cycle();

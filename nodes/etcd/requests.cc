@@ -212,6 +212,11 @@ mvcc::Cost measure(const mvcc::Store& store, const Request& request, std::uint64
   return store.measure(parse(request).operation, bytes_max);
 }
 
+std::optional<mvcc::Operation> operation_of(const Request& request) {
+  if (request.method > Method::kTxn) return std::nullopt;
+  return parse(request).operation;
+}
+
 std::optional<Bytes> key_put_by(const Request& request) {
   pb::PutRequest put;
   const BytesView bytes = request.message;

@@ -78,6 +78,8 @@ mvcc::Answer<Bytes> outline_read(mvcc::Store& store, const Request& request);
 // As mvcc::Store::measure(). REQUIRES: review() has no refusal.
 mvcc::Cost measure(const mvcc::Store& store, const Request& request, std::uint64_t bytes_max);
 http2::GrpcStatus status_of(const machine::Answer& answer);
+// Of a range, a put, a delete or a transaction. REQUIRES: review() has no refusal.
+std::optional<mvcc::Operation> operation_of(const Request& request);
 // The key of a put.
 std::optional<Bytes> key_put_by(const Request& request);
 // Nothing unless the encoded request is a range of one key at the present revision.

@@ -15,6 +15,7 @@ using http2::GrpcCode;
 namespace {
 
 constexpr char kTimedOut[] = "etcdserver: request timed out";
+constexpr char kNoRoom[] = "etcdserver: mvcc: database space exceeded";
 
 std::string timed_out() { return because(why::kLate, kTimedOut); }
 
@@ -65,7 +66,7 @@ http2::GrpcStatus failure_of(const replica::Reply& reply) {
                                                     "etcdserver: too many requests")};
     case replica::Ended::kNoSpace:
       return {GrpcCode::kResourceExhausted,
-              because(why::kDiskFull, "etcdserver: mvcc: database space exceeded")};
+              because(why::kDiskFull, kNoRoom + (reply.detail.empty() ? "" : ": " + reply.detail))};
     case replica::Ended::kInvalid: return {GrpcCode::kInvalidArgument, reply.detail};
     case replica::Ended::kDone:
     case replica::Ended::kChangePending:
@@ -81,6 +82,10 @@ http2::GrpcStatus failure_to_begin(const replica::Reply& reply) {
 }
 
 bool is_timeout(const http2::GrpcStatus& status) { return status.message.starts_with(kTimedOut); }
+
+bool is_lack_of_room(const http2::GrpcStatus& status) {
+  return status.message.starts_with(kNoRoom);
+}
 
 bool lacks_leader(const replica::Group& group, const http2::Metadata& request) {
   const std::string* const wanted = http2::find(request, "hasleader");

@@ -21,6 +21,8 @@ http2::GrpcStatus failure_of(const replica::Reply& reply);
 // The same for a request that has not begun, because the read before it has failed with `reply`.
 http2::GrpcStatus failure_to_begin(const replica::Reply& reply);
 bool is_timeout(const http2::GrpcStatus& status);
+// Also with advice after etcd's text.
+bool is_lack_of_room(const http2::GrpcStatus& status);
 
 // The client wants no answer from a member without a leader, and this one knows none.
 bool lacks_leader(const replica::Group& group, const http2::Metadata& request);

@@ -43,6 +43,7 @@ bool Space::fits_reserve_beside_work(std::uint64_t free) const {
 Space::Update Space::measure(const Facts& facts) {
   PLUMB_ASSERT(taking_ == 0);
   mark_ = facts.state_bytes + kSegmentsInMark * segment_bytes_;
+  knows_free_space_ = facts.free != UINT64_MAX;
   if (facts.now >= refused_until_) end_refusal();
   if (state_ == State::kReleasing) return release(facts.now, State::kExhausted);
   const std::uint64_t available = plus(facts.free, held_);
@@ -64,6 +65,10 @@ Space::State Space::state_with(std::uint64_t available) {
   const std::uint64_t left = minus(available, claimed());
   room_for_copies_ = minus(left, mark_ / 2) / kSpacePerByte;
   return left >= mark_ / kMarkPerDeletes ? State::kFull : State::kExhausted;
+}
+
+std::uint64_t Space::room_for_commands(std::uint64_t free) const {
+  return minus(minus(plus(free, held_), claimed()), mark_ / kMarkPerDeletes);
 }
 
 // Space that is only lent comes back by itself.

@@ -97,6 +97,10 @@ class Space {
   // A full node may still store copies of data that other nodes have accepted.
   // Half of the mark stays free, so that it can still rewrite its files.
   bool has_space_for_copies() const { return !is_full() || room_for_copies_ > 0; }
+  // False if the disk reports no size.
+  bool knows_free_space() const { return knows_free_space_; }
+  // What commands may write before the node is exhausted.
+  std::uint64_t room_for_commands(std::uint64_t free) const;
   // The entries since the last measurement take all space beside the reserve.
   bool has_used_up_room() const { return room_ == 0; }
   // The log has begun a segment since the reserve was last taken.
@@ -135,6 +139,7 @@ class Space {
   std::optional<std::uint64_t> segments_;  // Facts::segments when it last did so.
   std::uint64_t room_ = UINT64_MAX;
   std::uint64_t room_for_copies_ = 0;
+  bool knows_free_space_ = false;
   Instant measure_at_;
   Instant failed_until_;
   std::map<ClaimId, Claim> claims_;

@@ -21,6 +21,8 @@ class Yield;
 
 namespace plumbline::machine {
 
+class Scale;
+
 // The state after one entry of the log, as bytes.
 class Snapshot {
  public:
@@ -147,6 +149,8 @@ class Machine {
   virtual std::uint64_t bytes() const { return capture_bytes(); }
   // The disk space that it needs now in order to free space. The node reserves that too.
   virtual std::uint64_t compaction_bytes() const { return 0; }
+  // nullptr: no command needs much more disk space than its own length.
+  virtual const Scale* scale() const { return nullptr; }
 };
 
 // For small states: a capture that holds a copy of the whole state.

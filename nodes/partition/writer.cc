@@ -29,7 +29,8 @@ constexpr Duration kPollEvery = microseconds(500);
 // Stages may make a request longer.
 constexpr std::size_t kStagedBytesMax = 2 * pipeline::kRequestBytesMax;
 
-mkv::Reply reply_of(replica::Reply ended) {
+// `is_full`: this node's own disk is.
+mkv::Reply reply_of(replica::Reply ended, bool is_full) {
   using replica::Ended;
   mkv::Reply reply;
   switch (ended.how) {
@@ -42,8 +43,11 @@ mkv::Reply reply_of(replica::Reply ended) {
       return make_reply(mkv::Reply::EXHAUSTED,
                         because(why::kBacklog, "too many requests wait for the log; try again"));
     case Ended::kNoSpace:
-      return make_reply(mkv::Reply::EXHAUSTED,
-                        because(why::kDiskFull, "the leader's disk is full; free space there"));
+      return make_reply(
+          mkv::Reply::EXHAUSTED,
+          because(why::kDiskFull, is_full ? "the leader's disk is full; free space there"
+                                          : "a follower's disk is full, and no majority is left "
+                                            "without it; `plumbctl status` names the node"));
     default: return make_reply(mkv::Reply::UNKNOWN);
   }
 }
@@ -83,6 +87,11 @@ std::optional<mkv::Reply> Writer::Place::refusal() const {
 
 mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Instant deadline) {
   if (auto refusal = wait_out_pause(yield, command, deadline)) return *refusal;
+  const auto removes = [](const auto& one) { return one.kind() == mkv::Operation::REMOVE; };
+  if (context_.node.is_full() && std::ranges::any_of(command.operations(), removes) &&
+      !context_.parts->storage().wait_for_rewrite(yield, deadline)) {
+    return reply_of({.how = replica::Ended::kNoSpace}, /*is_full=*/true);
+  }
   const Place place(*this, group);
   Queue& queue = place.queue_;
   if (!context_.parts->leads(group) || queue.hand_overs.used() > 0)
@@ -114,7 +123,7 @@ mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Inst
       });
   marks::may_stall(yield, "partition.write_applied");
   const LogIndex index = ended.index;
-  mkv::Reply reply = reply_of(std::move(ended));
+  mkv::Reply reply = reply_of(std::move(ended), context_.node.is_full());
   bool is_safe = true;
   if (reply.fate() == mkv::Reply::DONE) {
     if (command.has_step() || group == kRegistryGroup) announce_commit(group);

@@ -7,6 +7,7 @@
 #include "nodes/raft/membership.h"
 #include "nodes/raft/quorum.h"
 #include "nodes/replica/group.h"
+#include "nodes/replica/headroom.h"
 
 namespace plumbline::replica {
 namespace {
@@ -47,7 +48,13 @@ Ended ended_by(raft::Refusal why) {
 }
 
 Requests::Requests(Group& group, World& world, NodeLog& log)
-    : group_(group), world_(world), log_(log), options_(group.options()) {}
+    : group_(group),
+      world_(world),
+      log_(log),
+      options_(group.options()),
+      headroom_(std::make_unique<Headroom>(group, world, log)) {}
+
+Requests::~Requests() = default;
 
 const raft::Raft& Requests::core() const { return *group_.core(); }
 
@@ -145,7 +152,68 @@ Reply Requests::no_space() {
 
 void Requests::propose(std::vector<Proposal> commands) {
   std::vector<Proposal> admitted;
-  for (Proposal& proposal : commands) admit(std::move(proposal), admitted);
+  for (Proposal& proposal : commands) {
+    const std::size_t before = admitted.size();
+    admit(std::move(proposal), admitted);
+    if (admitted.size() == before || !has_scale() ||
+        headroom_->demand_of(admitted.back().command.view()) == machine::Demand::kNone) {
+      continue;
+    }
+    to_weigh_.emplace_back(core().term(), std::move(admitted.back()));
+    admitted.pop_back();
+    if (!std::exchange(is_weighing_, true))
+      world_.tasks.spawn("weigh", [this](Yield& yield) { weigh_waiting(yield); });
+  }
+  // The leader keeps its own measurement fresh, as followers do with their messages.
+  if (!admitted.empty() && has_scale()) headroom_->report();
+  append(std::move(admitted));
+}
+
+bool Requests::has_scale() const { return group_.state().scale() != nullptr; }
+
+void Requests::weigh_waiting(Yield& yield) {
+  while (!to_weigh_.empty()) {
+    auto [term, proposal] = std::move(to_weigh_.front());
+    to_weigh_.pop_front();
+    Reply reply = term == core().term() ? weigh(yield, proposal.command.view()) : not_leader();
+    if (reply.how == Ended::kDone) {
+      propose_weighed(std::move(proposal));
+    } else {
+      proposal.done(std::move(reply));
+    }
+  }
+  is_weighing_ = false;
+}
+
+Reply Requests::weigh(Yield& yield, BytesView command) {
+  if (core().leading() == nullptr) return not_leader();
+  // admit() refuses all commands of an exhausted leader.
+  if (!has_scale() || !takes_deletes()) return {};
+  const machine::Demand demand = headroom_->demand_of(command);
+  if (demand == machine::Demand::kNone) return {};
+  Reply reply = headroom_->admit(yield, command, demand);
+  if (reply.how == Ended::kNoSpace && core().leading() != nullptr && headroom_->is_bottleneck())
+    make_way();
+  return reply;
+}
+
+void Requests::propose_weighed(Proposal proposal) {
+  std::vector<Proposal> admitted;
+  admit(std::move(proposal), admitted);
+  append(std::move(admitted));
+}
+
+std::optional<DiskRoom> Requests::report_room() {
+  return core().leading() == nullptr && has_scale() ? headroom_->report() : std::nullopt;
+}
+
+void Requests::note_room(ReplicaId from, std::optional<DiskRoom> room) {
+  headroom_->note_report(from, room);
+}
+
+bool Requests::have_all_reported_room() const { return headroom_->have_all_reported(); }
+
+void Requests::append(std::vector<Proposal> admitted) {
   if (admitted.empty()) return;
   raft::Propose propose;
   for (Proposal& proposal : admitted) {
@@ -183,7 +251,7 @@ void Requests::admit(Proposal proposal, std::vector<Proposal>& admitted) {
     group_.snapshots().wake();
     return done({.how = Ended::kOverloaded});
   }
-  if (proposals_.size() + admitted.size() >= options_.open_proposals_max) {
+  if (waiting_commands() + admitted.size() >= options_.open_proposals_max) {
     return done({.how = Ended::kOverloaded});
   }
   if (disk_is_behind()) {

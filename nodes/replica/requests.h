@@ -2,12 +2,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "nodes/raft/raft.h"
+#include "nodes/replica/disk_room.h"
 #include "nodes/replica/node_log.h"
 #include "nodes/replica/options.h"
 #include "nodes/replica/reply.h"
@@ -15,6 +18,7 @@
 namespace plumbline::replica {
 
 class Group;
+class Headroom;
 
 // An entry that the state machine has executed.
 struct Applied {
@@ -26,7 +30,7 @@ struct Applied {
 };
 
 // The requests of one group: what is refused, what waits, and how each ends. A command whose fate
-// is open ends with "unknown", never as a failure. No function suspends.
+// is open ends with "unknown", never as a failure. Only weigh() suspends.
 class Requests {
  public:
   struct Read {
@@ -38,6 +42,7 @@ class Requests {
   };
 
   Requests(Group& group, World& world, NodeLog& log);
+  ~Requests();
 
   // These begin a request. group.h describes them.
   void propose(std::vector<Proposal> commands);
@@ -45,6 +50,18 @@ class Requests {
   void wait_until_applied(LogIndex index, Done done);
   void change_members(const raft::ChangeMembers& change, Done done);
   void transfer_leadership(ReplicaId to, Done done);
+
+  // In propose(), a command waits while it is weighed (headroom.h), so later ones may pass it. A
+  // caller that must control the order takes these two steps itself, without a suspension between
+  // them. The first returns kDone, kNoSpace with advice, or kNotLeader.
+  Reply weigh(Yield& yield, BytesView command);
+  void propose_weighed(Proposal proposal);
+  // See Headroom.
+  std::optional<DiskRoom> report_room();
+  void note_room(ReplicaId from, std::optional<DiskRoom> room);
+  bool have_all_reported_room() const;
+  // This disk takes at least the commands that add no data.
+  bool takes_deletes() const { return !log_.is_full() || log_.has_space_for_deletes(); }
 
   // These end the requests that have waited for an event.
   void finish_read_index(const raft::ReadResult& result);
@@ -68,7 +85,7 @@ class Requests {
   // full, or this one does not lead.
   std::optional<LogIndex> reach_of_full_members() const;
 
-  std::size_t waiting_commands() const { return proposals_.size(); }
+  std::size_t waiting_commands() const { return proposals_.size() + to_weigh_.size(); }
   std::size_t waiting_reads() const { return reads_.size() + reads_at_index_.size(); }
   bool has_reads_in_machine() const { return reads_in_machine_ != 0; }
 
@@ -84,6 +101,9 @@ class Requests {
 
   const raft::Raft& core() const;
   void admit(Proposal proposal, std::vector<Proposal>& admitted);
+  void append(std::vector<Proposal> admitted);
+  bool has_scale() const;
+  void weigh_waiting(Yield& yield);
   bool disk_is_behind() const;
   bool disk_stays_behind();
   void make_way();
@@ -98,6 +118,9 @@ class Requests {
   World& world_;
   NodeLog& log_;
   const ReplicaOptions& options_;
+  const std::unique_ptr<Headroom> headroom_;
+  std::list<std::pair<Term, Proposal>> to_weigh_;
+  bool is_weighing_ = false;
   std::map<LogIndex, Open> proposals_;   // until their entry is applied
   std::map<std::uint64_t, Read> reads_;  // by cookie, until the core knows their read index
   std::multimap<LogIndex, Read> reads_at_index_;  // until the state machine has applied it

@@ -10,6 +10,7 @@
 #include "nodes/log/log.h"
 #include "nodes/log/segment.h"
 #include "nodes/log/space_keeper.h"
+#include "nodes/log/spare.h"
 #include "nodes/ring/codec.h"
 #include "nodes/ring/storage.h"
 
@@ -20,6 +21,8 @@ constexpr BytesView kFolderPrefix = "copies-";
 constexpr const char* kAppliedRow = "applied";  // the index of the last entry in the engine
 constexpr GroupId kGroup{1};
 constexpr Term kTerm{1};  // which this log does not need
+// A row takes space in the log and in a table, and the rewrite needs the rest.
+constexpr std::uint64_t kFreePerDelete = 4;
 
 bool lacks_space(const Status& status) { return !status && status.error().code == Errc::kNoSpace; }
 
@@ -96,7 +99,12 @@ class DiskStorage final : public Storage {
         keeper_(world, log_options(),
                 {.state_bytes = [this] { return engine_->compaction_bytes(); },
                  .free_space = [] {},  // make_space() is called anyway
-                 .is_freeing = [] { return false; }}) {
+                 .is_freeing = [] { return false; },
+                 .reserved =
+                     [this](Yield& yield) {
+                       return log::keep_spare(yield, world_.disk, folder() + "/log",
+                                              segment_bytes());
+                     }}) {
     // Filters then spare the read of a key that a table lacks.
     options_.group_of = [](BytesView name) { return name; };
   }
@@ -118,7 +126,9 @@ class DiskStorage final : public Storage {
     if (tables_need_log_) {
       if (Status found = find_log(yield); !found) return found;
     }
-    return replay_log(yield, index);
+    // A node logs its start before it serves, and another program may have taken all space.
+    const Status offered = log::offer_spare(yield, world_.disk, folder() + "/log");
+    return offered ? replay_log(yield, index) : offered;
   }
 
   Result<std::optional<Bytes>> read(Yield& yield, const Bytes& name) override {
@@ -154,11 +164,13 @@ class DiskStorage final : public Storage {
     if (!is_full() && (is_early || logged_bytes_ >= 2 * options_.flush_bytes)) {
       if (Status done = accept_no_space(yield, shorten_log(yield)); !done) return done;
     }
+    if (Status done = catch_up_with_deletes(yield); !done) return done;
     for (const Row& row : rows) {
       last_ = last_.next();
       log::Record record{.group = kGroup, .term = kTerm, .index = last_};
       record.payload = Blob(encode_row(row));
       logged_bytes_ += record.payload.size();
+      bytes_while_full_ += record.payload.size();
       keeper_.note_appended(record.payload.size());
       log_->append(record);
       has_new_copies_ = has_new_copies_ || row.name.starts_with(kCopiesBegin);
@@ -172,7 +184,57 @@ class DiskStorage final : public Storage {
   bool has_space_for_copies() const override { return keeper_.space().has_space_for_copies(); }
   std::size_t spare_bytes() const override { return segment_bytes() / 2; }
 
-  Status make_space(Yield& yield) override {
+  Status make_space(Yield& yield) override { return accept_no_space(yield, take_step(yield)); }
+
+  void note_deleted(std::uint64_t bytes) override { deleted_bytes_ += bytes; }
+
+  // Such a rewrite writes at most twice as much as was deleted.
+  bool has_much_garbage() const override {
+    return deleted_bytes_ >= options_.flush_bytes / 4 && deleted_bytes_ >= engine_->bytes() / 3;
+  }
+
+  Status prepare_rewrite(Yield& yield) override {
+    deleted_bytes_ = 0;
+    return is_full() ? Status() : accept_no_space(yield, shorten_log(yield));
+  }
+
+  // On a full disk, make_space() takes over.
+  Status rewrite(Yield& yield) override {
+    for (std::optional<Bytes> from(std::in_place); from && !is_full();) {
+      auto next = engine_->rewrite_tables(yield, *from);
+      if (!next) return lacks_space(next.error()) ? Status() : next.error();
+      from = std::move(*next);
+    }
+    return {};
+  }
+
+  Status abandon(Yield& yield) override { return make_folder(yield, *folders_.rbegin() + 1); }
+
+  std::string abandoned() const override {
+    std::string names;
+    for (const std::uint64_t number : folders_) {
+      if (number == *folders_.rbegin()) break;
+      names.append(names.empty() ? "" : " and ").append(name_of_folder(number));
+    }
+    return names;
+  }
+
+ private:
+  // A tombstone takes space until the tables are rewritten, and the log cannot refuse it later. So
+  // deletes wait for the rewrite before they have used up the space that it needs.
+  Status catch_up_with_deletes(Yield& yield) {
+    if (!is_full()) bytes_while_full_ = 0;
+    if (has_space_for_copies() ||
+        bytes_while_full_ <= world_.disk.free_bytes(yield) / kFreePerDelete)
+      return {};
+    bytes_while_full_ = 0;
+    Status done = take_step(yield);
+    while (done && is_full() && (rewrite_from_ || has_new_copies_)) done = take_step(yield);
+    return accept_no_space(yield, done);
+  }
+
+  // One step towards more space on a full disk.
+  Status take_step(Yield& yield) {
     Status done = engine_->commit(yield);
     if (done) uncommitted_.clear();
     const bool begins_pass = !rewrite_from_ && has_new_copies_;
@@ -188,21 +250,9 @@ class DiskStorage final : public Storage {
       if (next) rewrite_from_ = *next;
       if (!next) done = next.error();
     }
-    return accept_no_space(yield, done);
+    return done;
   }
 
-  Status abandon(Yield& yield) override { return make_folder(yield, *folders_.rbegin() + 1); }
-
-  std::string abandoned() const override {
-    std::string names;
-    for (const std::uint64_t number : folders_) {
-      if (number == *folders_.rbegin()) break;
-      names.append(names.empty() ? "" : " and ").append(name_of_folder(number));
-    }
-    return names;
-  }
-
- private:
   // The task that writes has no client, and must not wait for the reads of those that have one.
   void read_on_worker(Yield& yield, ClientWork kind, UniqueFunction<void()> read) {
     if (!yield.cancellation().has_client()) return world_.workers.run(yield, std::move(read));
@@ -353,6 +403,8 @@ class DiskStorage final : public Storage {
   Rows uncommitted_;            // in the log, while the engine has no space to take them
   bool has_new_copies_ = true;  // since the tables were last rewritten
   std::optional<Bytes> rewrite_from_;
+  std::uint64_t bytes_while_full_ = 0;  // since deletes last waited for a rewrite
+  std::uint64_t deleted_bytes_ = 0;     // since the last prepare_rewrite()
 };
 
 }  // namespace

@@ -276,8 +276,18 @@ void LocalKVRepo::watch_space(Yield& yield) {
         *is_queued = false;
       }});
     }
+    if (!was_full && storage_.has_much_garbage() && !std::exchange(is_freeing_garbage_, true))
+      world_.tasks.spawn("ring.garbage", [this](Yield& own) { free_garbage(own); });
     world_.tasks.sleep_until(yield, world_.clock.now() + options_.interval);
   }
+}
+
+void LocalKVRepo::free_garbage(Yield& yield) {
+  Status done;
+  run_alone(yield, [&](Yield& own) { done = storage_.prepare_rewrite(own); });
+  if (done) done = storage_.rewrite(yield);
+  if (!done) run_alone(yield, [&](Yield& own) { fail(own, done.error()); });
+  is_freeing_garbage_ = false;
 }
 
 void LocalKVRepo::commit(Yield& yield, const std::map<Bytes, Edit>& edits) {
@@ -291,8 +301,10 @@ void LocalKVRepo::commit(Yield& yield, const std::map<Bytes, Edit>& edits) {
   write_counted(yield, rows);
   for (const Row& row : rows) {
     counts_.bytes += row.value->size();
-    if (row.name >= digests_.counted_until()) continue;
     const Edit& edit = edits.at(row.name);
+    if (edit.before.value && !edit.after.copy.value)
+      storage_.note_deleted(edit.before.value->size());
+    if (row.name >= digests_.counted_until()) continue;
     if (edit.stored) digests_.subtract(edit.range, edit.before, *edit.stored);
     digests_.add(edit.range, edit.after.copy, *row.value);
   }
@@ -374,6 +386,7 @@ void LocalKVRepo::count_page(Yield& yield) {
     } else {
       world_.trace.reached(is_owned ? kTombstoneRemoved : kCopyHandedOver);
       removed.push_back({row.name});
+      storage_.note_deleted(row.name.size() + row.value->size());
     }
   }
   write_now(yield, removed);

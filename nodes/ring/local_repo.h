@@ -118,6 +118,7 @@ class LocalKVRepo {
   void commit(Yield& yield, const std::map<Bytes, Edit>& edits);
   bool has_space_for(const quorum::Copy& copy, quorum::Origin origin);
   void watch_space(Yield& yield);
+  void free_garbage(Yield& yield);
   void update_now(Yield& yield, State next);
   void install(State state);
   void count_rows(Yield& yield);
@@ -139,6 +140,7 @@ class LocalKVRepo {
   bool is_created_ = false;
   bool is_trusted_ = true;
   bool halts_on_damage_ = false;
+  bool is_freeing_garbage_ = false;
   std::size_t bytes_while_full_ = 0;
   State state_;
   std::uint64_t stamp_ = 0;

@@ -51,6 +51,13 @@ class Storage {
   virtual std::size_t spare_bytes() const { return SIZE_MAX; }
   // Called at intervals while is_full(), between two writes.
   virtual Status make_space(Yield& /*yield*/) { return {}; }
+  // Deletes have replaced values of this size.
+  virtual void note_deleted(std::uint64_t /*bytes*/) {}
+  // Whether so much was deleted that its space is worth a rewrite. That takes two calls: the first
+  // between two writes, and the second while they go on.
+  virtual bool has_much_garbage() const { return false; }
+  virtual Status prepare_rewrite(Yield& /*yield*/) { return {}; }
+  virtual Status rewrite(Yield& /*yield*/) { return {}; }
   // Whether rows outlive a restart. A ring then refuses keys whose quorum has started empty, until
   // the data returns or an operator accepts the loss. Otherwise it goes on without them.
   virtual bool is_durable() const { return false; }

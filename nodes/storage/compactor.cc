@@ -4,6 +4,7 @@
 #include <rocksdb/sst_partitioner.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,6 +18,8 @@ namespace {
 
 // In units of EngineOptions::flush_bytes: what may be written while a compaction runs.
 constexpr std::uint64_t kWrittenMeanwhile = 4;
+constexpr std::uint64_t kCopiesInLargeCommit = 4;
+constexpr std::size_t kUsualKeyBytesMax = 256;
 // A small database gets small tables, down to this part of the usual size. A step then needs only
 // a part of its reserve.
 constexpr std::uint64_t kTablesMin = 16;
@@ -90,12 +93,14 @@ void Compactor::prepare(rocksdb::Options& options) {
   options.sst_partitioner_factory = cuts_;
 }
 
-// A change costs a manifest, so a disk stays tight until the tables would fit twice.
+// A change costs a manifest, so a disk stays tight until the tables would fit twice. A large commit
+// keeps all earlier tables, so a compaction then frees nothing, and the commit needs space too.
 rocksdb::Status Compactor::adapt() {
   const std::unique_lock lock(adapting_, std::try_to_lock);
   if (!lock) return {};
-  const bool is_tight = free_bytes() < (is_tight_ ? 2 : 1) * table_bytes() +
-                                           kWrittenMeanwhile * database_->options.flush_bytes;
+  const std::uint64_t copies = database_->has_part ? kCopiesInLargeCommit : (is_tight_ ? 2 : 1);
+  const bool is_tight =
+      free_bytes() < copies * table_bytes() + kWrittenMeanwhile * database_->options.flush_bytes;
   if (is_tight == is_tight_) return {};
   rocksdb::DB& rocks = *database_->rocks;
   const KeepTables removes_old_manifest(rocks);
@@ -121,7 +126,7 @@ void Compactor::begin() {
 bool Compactor::run_in_background() {
   if (waiting_calls_ > 0) return false;
   const std::unique_lock lock(running_, std::try_to_lock);
-  if (!lock || database_ == nullptr || !is_tight_) return false;
+  if (!lock || database_ == nullptr || !is_tight_ || database_->has_part) return false;
   const rocksdb::Status done = database_->recovery->unless_stopped([this] {
     const std::optional<CompactionStep> step = plan_upkeep(levels(), limits());
     // An attempt that cannot fit would take the last space from the log, again and again.
@@ -206,8 +211,11 @@ void Compactor::close() {
 Levels Compactor::levels() {
   Levels levels;
   std::uint64_t largest = 0;
+  std::uint64_t long_keys = 0;
   for (rocksdb::LiveFileMetaData& file : files_of(*database_->rocks)) {
     largest = std::max<std::uint64_t>(largest, file.size);
+    for (const std::size_t bytes : {file.smallestkey.size(), file.largestkey.size()})
+      long_keys += bytes > kUsualKeyBytesMax ? bytes : 0;
     // The last level gets new files for old records, and forgets their sequence numbers.
     const bool is_old = file.level == kLastLevel ? file.file_number <= old_file_
                                                  : file.smallest_seqno <= old_sequence_;
@@ -216,6 +224,7 @@ Levels Compactor::levels() {
                     file.size, is_old});
   }
   largest_table_bytes_ = largest;
+  long_key_bytes_ = long_keys;
   std::ranges::reverse(levels[0]);
   return levels;
 }

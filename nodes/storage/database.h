@@ -4,6 +4,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/perf_level.h>
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -56,7 +57,7 @@ struct Database {
   UniqueFunction<void()> clean_up;
   // For tasks. A checkpoint and a large commit (large_commit.h) exclude each other.
   fiber::Mutex whole_state;
-  bool has_part = false;  // of a large commit that has not ended
+  std::atomic<bool> has_part = false;  // of a large commit that has not ended
 };
 
 // Opens the database in `path`, or makes it. Blocks the thread.

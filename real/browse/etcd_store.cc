@@ -27,6 +27,7 @@ Refusal refusal_of(const http2::GrpcStatus& status) {
   const auto is = [&](replica::Ended how) { return status == etcd::failure_of({.how = how}); };
   if (etcd::is_timeout(status)) return unknown_outcome();
   if (is(replica::Ended::kNoSpace)) return {507, "the disk of the server is full"};
+  if (etcd::is_lack_of_room(status)) return {507, status.message};
   if (status.code == http2::GrpcCode::kPermissionDenied) return {403, status.message};
   const bool passes =
       status.code == http2::GrpcCode::kUnavailable || is(replica::Ended::kOverloaded);

@@ -8,6 +8,8 @@
 namespace plumbline::browse {
 namespace {
 
+constexpr char kFullDisk[] = "a disk is full, on the leader or on a follower that it needs";
+
 constexpr std::size_t kMapPageBytes = 128 << 10;
 
 replica::Command command_of(const Write& write, const Found& seen) {
@@ -68,7 +70,7 @@ class MapStore final : public PlainStore {
       });
     });
     if (reply.how == replica::Ended::kUnknown) return unknown_outcome();
-    if (reply.how == replica::Ended::kNoSpace) return Refusal{507, "the leader's disk is full"};
+    if (reply.how == replica::Ended::kNoSpace) return Refusal{507, kFullDisk};
     if (reply.how != replica::Ended::kDone) return no_leader();
     if (reply.answer.outcome == machine::Outcome::kMismatch) return Refusal{kConditionFailed};
     return std::nullopt;
@@ -93,8 +95,7 @@ class MapStore final : public PlainStore {
             : store.compare_and_swap(yield, key, command.expected, command.value, deadline());
     if (outcome.fate == client::Fate::kOk) return std::nullopt;
     if (outcome.fate == client::Fate::kUnknown) return unknown_outcome();
-    if (outcome.result == wire::ClientReply::NO_SPACE)
-      return Refusal{507, "the leader's disk is full"};
+    if (outcome.result == wire::ClientReply::NO_SPACE) return Refusal{507, kFullDisk};
     return outcome.mismatch ? Refusal{kConditionFailed} : no_leader();
   }
 

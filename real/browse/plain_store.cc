@@ -126,17 +126,25 @@ Written write_if_unchanged(Yield& yield, PlainStore& store, const Write& write) 
   return store.write(yield, write, seen);
 }
 
-Written write_each(PlainCall& call) {
-  Written all;
-  bool may_have_changed = false;
+// Stops at the first refusal.
+struct Writing {
+  Written last;
+  std::size_t done = 0;
+  bool is_in_doubt = false;
+};
+
+Writing write_each(PlainCall& call) {
+  Writing all;
   for_each_write(call, [&](Yield& yield, std::size_t i) {
-    if (all.refusal) return;
+    if (all.last.refusal) return;
     const Written one = write_if_unchanged(yield, call.store, call.writes[i]);
-    may_have_changed = may_have_changed || !one.refusal || one.refusal->status == 504;
-    if (!all.refusal) all = one;
+    if (!one.refusal) ++all.done;
+    all.is_in_doubt = all.is_in_doubt || (one.refusal && one.refusal->status == 504);
+    if (!all.last.refusal) all.last = one;
   });
   // 500 keeps the reason, and still leaves the client in doubt.
-  if (all.refusal && all.refusal->status != 504 && may_have_changed) all.refusal->status = 500;
+  std::optional<Refusal>& refusal = all.last.refusal;
+  if (refusal && refusal->status != 504 && (all.done > 0 || all.is_in_doubt)) refusal->status = 500;
   return all;
 }
 
@@ -146,7 +154,7 @@ Answer write_plain(PlainCall& call) {
     if (write.if_revision && call.writes.size() > 1)
       return Refusal{400, "this store takes a write with ifRevision only alone"};
   }
-  return describe(write_each(call));
+  return describe(write_each(call).last);
 }
 
 // Until the last keys of a page are deleted, the next step begins with the same page.
@@ -157,8 +165,13 @@ Answer delete_plain(PlainCall& call) {
     page.next = call.after;
   }
   for (const Version& one : page.items) call.writes.push_back({.key = one.key});
-  if (const auto refusal = write_each(call).refusal) return *refusal;
-  return with_next(page, Object().number("deleted", call.writes.size()).number("kept", 0));
+  const Writing progress = write_each(call);
+  if (progress.last.refusal) {
+    // A full node refuses deletes for a moment while it makes space. The next step finds out.
+    if (progress.done == 0 || progress.is_in_doubt) return *progress.last.refusal;
+    page.next = call.after;
+  }
+  return with_next(page, Object().number("deleted", progress.done).number("kept", 0));
 }
 
 struct PlainRoute {

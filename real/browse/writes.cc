@@ -90,7 +90,14 @@ Answer delete_prefix(Call& call) {
                                        [&](const View& view) { plan = plan_deletion(view, call); });
   if (refusal) return *refusal;
   if (!plan.writes.empty()) {
-    const auto failure = call.store.write(call.yield, call.access, plan.writes).refusal;
+    auto failure = call.store.write(call.yield, call.access, plan.writes).refusal;
+    // A full store may have space for a part of the keys.
+    while (failure && failure->status == 507 && plan.writes.size() > 1) {
+      plan.writes.resize(plan.writes.size() / 2);
+      plan.last = plan.writes.back().key;
+      plan.is_complete = false;
+      failure = call.store.write(call.yield, call.access, plan.writes).refusal;
+    }
     if (failure && failure->status != kConditionFailed) return *failure;
     if (failure) plan = {.last = call.after};  // the client repeats this step
   }

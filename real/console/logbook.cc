@@ -71,6 +71,7 @@ wire::News Logbook::make_news(const Ports& ports) const {
   news.set_memory_bytes(usage.memory_bytes);
   news.set_disk_bytes(usage.disk_bytes);
   news.set_free_disk_bytes(usage.free_disk_bytes);
+  news.set_lacks_inodes(usage.lacks_inodes);
   if (const auto left = usage.certificate_seconds_left) news.set_certificate_seconds_left(*left);
   const service::Traffic::Sum sum = ports.front.traffic().sum(is_request_of_client);
   news.set_errors(sum.errors);

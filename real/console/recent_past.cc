@@ -79,6 +79,7 @@ Bytes RecentPast::describe_nodes(Instant now) const {
         .number("freeBytes", news.free_disk_bytes())
         .number("ageMs", ms_since(sender.heard, now));
     if (!news.client_address().empty()) one.text("address", news.client_address());
+    if (news.lacks_inodes()) one.flag("lacksInodes", true);
     if (news.has_pairs()) one.number("pairs", news.pairs());
     if (news.has_certificate_seconds_left())
       one.number("certificateSeconds", news.certificate_seconds_left());

@@ -108,7 +108,7 @@ Report remove_prefix(Remote& remote, const Bytes& prefix) {
   try {
     for (Json step = {{"next", ""}}; step.contains("next");) {
       arguments["after"] = step["next"];
-      step = remote.change("delete-prefix", arguments);
+      step = remote.remove("delete-prefix", arguments);
       deleted += step.at("deleted").get<std::uint64_t>();
       progress.show("deleted " + std::to_string(deleted) + " keys");
     }

@@ -74,7 +74,7 @@ http1::Reply Remote::send(http1::Request request, Call call, Duration wait) {
   session_.add_token(request);
   http1::name_store(request.headers, {store_});
   const Instant end = now() + timeout_ + wait;
-  const bool changes = call == Call::kChange;
+  const bool changes = call == Call::kChange || call == Call::kDelete;
   // A change needs time for its answer. A read leaves time for a second member.
   const Retry retry{.server = member_,
                     .servers = members_.size(),
@@ -94,6 +94,7 @@ http1::Reply Remote::send(http1::Request request, Call call, Duration wait) {
       if (call == Call::kDownload) reply.body = client_->read_decoded(yield, now() + timeout_);
       client_.reset();
       const Outcome outcome = failure_of(reply, changes).outcome;
+      if (call == Call::kDelete && reply.status == 507) return {Retry::kFailed};
       if (outcome == Outcome::kRefused) return {Retry::kRefused};
       return {outcome == Outcome::kUnknown ? Retry::kUnknown : Retry::kFailed};
     });
@@ -111,6 +112,11 @@ Remote::Json Remote::read(const std::string& name, Json arguments, Duration wait
 Remote::Json Remote::change(const std::string& name, Json arguments) {
   return parse_json_or_throw<Json>(
       send(request_for(name, std::move(arguments)), Call::kChange).body);
+}
+
+Remote::Json Remote::remove(const std::string& name, Json arguments) {
+  return parse_json_or_throw<Json>(
+      send(request_for(name, std::move(arguments)), Call::kDelete).body);
 }
 
 http1::Reply Remote::post(const std::string& path, const Json& body) {

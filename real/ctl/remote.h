@@ -24,6 +24,8 @@ class Remote {
   Json read(const std::string& name, Json arguments, Duration wait = {});
   // Is repeated only if it certainly had no effect.
   Json change(const std::string& name, Json arguments);
+  // The same for a delete, which a full node refuses for a moment while it makes space.
+  Json remove(const std::string& name, Json arguments);
 
   const StoreKind& kind() const { return *kind_; }
   const std::optional<std::string>& space() const { return flags_.space; }
@@ -34,7 +36,7 @@ class Remote {
   void download(const http1::Request& request, const TakeBytes& take);
 
  private:
-  enum class Call { kRead, kChange, kDownload };
+  enum class Call { kRead, kChange, kDelete, kDownload };
 
   http1::Request request_for(const std::string& name, Json arguments) const;
   http1::Reply send(http1::Request request, Call call, Duration wait = {});

@@ -13,7 +13,10 @@ constexpr Duration kWritePatience = seconds(2);
 Answer not_served(const client::Outcome& outcome) {
   switch (outcome.result) {
     case wire::ClientReply::NO_SPACE:
-      return {Outcome::kRefused, "the leader's disk is full; free space there, or use transfer"};
+      return {Outcome::kRefused, outcome.detail.empty()
+                                     ? "a disk is full, on the leader or on a follower that it "
+                                       "needs; see `plumbctl status`"
+                                     : "a disk is full: " + outcome.detail};
     case wire::ClientReply::NOT_LEADER:
       return {Outcome::kUnreachable, std::string(kNoLeader) + "; see `plumbctl status`"};
     case wire::ClientReply::UNSPECIFIED:

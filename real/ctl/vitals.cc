@@ -82,6 +82,19 @@ std::string Vitals::remarks() const {
   return text + describe_certificates(nodes_);
 }
 
+std::string Vitals::advice_for_full(std::uint32_t node, std::string_view store) const {
+  const std::string begin = "node " + std::to_string(node) + " has a full disk";
+  if (const auto own = nodes_.find(node);
+      own != nodes_.end() && own->second.value("lacksInodes", false)) {
+    return begin + ": its volume has no free inodes; remove files outside of the data directory, " +
+           "or give it a volume with more inodes\n";
+  }
+  if (store != "mvcc")
+    return begin + "; delete keys, and repeat a delete that it refuses, or give it a larger one\n";
+  return begin + "; delete keys, run `etcdctl compact REVISION` with the latest revision and " +
+         "`etcdctl defrag --cluster`, and repeat these steps, or give it a larger one\n";
+}
+
 std::map<std::uint32_t, Address> Vitals::addresses() const {
   std::map<std::uint32_t, Address> all;
   for (const auto& [node, own] : nodes_) {

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "real/ctl/report.h"
@@ -23,6 +24,8 @@ class Vitals {
   void show(std::uint32_t node, std::vector<std::string>& row, nlohmann::ordered_json& json) const;
   // A line for each disk that is nearly full, and lines on the expiry of certificates.
   std::string remarks() const;
+  // A line for a node that refuses writes. `store` is the kind of store.
+  std::string advice_for_full(std::uint32_t node, std::string_view store) const;
   // Where the nodes serve clients, if they have reported it.
   std::map<std::uint32_t, Address> addresses() const;
 

@@ -2,6 +2,7 @@
 
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -170,6 +171,15 @@ void Meters::watch_certificates(std::function<SecondsLeft()> check) {
   });
 }
 
+// A full node has freed a few inodes with its reserve and its log.
+static bool lacks_inodes(const std::filesystem::path& directory) {
+  constexpr fsfilcnt_t kInodesMin = 32;
+  struct statvfs volume = {};
+  // A file system without a limit reports no inodes.
+  return ::statvfs(directory.c_str(), &volume) == 0 && volume.f_files != 0 &&
+         volume.f_favail < kInodesMin;
+}
+
 Meters::Usage Meters::usage() const {
   std::optional<std::uint64_t> least;
   for (const auto& [flag, left] : certificates_) least = std::min(left, least.value_or(left));
@@ -180,7 +190,8 @@ Meters::Usage Meters::usage() const {
           .memory_bytes = read_memory().value_or(Memory()).resident,
           .disk_bytes = failed ? 0 : space.capacity,
           .free_disk_bytes = failed ? 0 : space.available,
-          .certificate_seconds_left = least};
+          .certificate_seconds_left = least,
+          .lacks_inodes = lacks_inodes(directory_)};
 }
 
 void Meters::count_ping(NodeId peer, std::optional<Duration> round_trip) {

@@ -4,15 +4,18 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "nodes/base/base64.h"
+#include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
 #include "nodes/client/channel.h"
 #include "nodes/partition/client/connections.h"
 #include "scenarios/procedures/advisee.h"
+#include "scenarios/procedures/mvcc_calls.h"
 
 namespace plumbline::procedures {
 namespace {
@@ -20,6 +23,12 @@ namespace {
 constexpr Duration kCuredWithin = seconds(30);
 constexpr Duration kFullAfter = seconds(3);  // of refused writes
 constexpr std::uint64_t kLargeDiskFactor = 16;
+// With shorter values, keys take most of the space, and a delete writes as much as it will free.
+constexpr std::int64_t kTinyValueBytesMax = 100;
+constexpr std::size_t kLongKeyBytes = 500;
+constexpr std::size_t kKeysPerRequest = 32;
+constexpr std::int64_t kBallastLease = 7;
+constexpr Duration kBallastTtl = seconds(20);
 
 // Without a value, the key is deleted.
 struct Ballast {
@@ -79,16 +88,6 @@ bool write_ballast(const StoreKind& kind, const Call& call, const Ballast& balla
                          .body = value ? dump_json(nlohmann::json{{"value", *value}}) : ""});
 }
 
-// A second compaction at the same revision is refused with 400.
-bool compact_and_defragment(const Call& call) {
-  const http1::Reply read = post_json(call, "/v3/kv/range", {{"key", encode_base64("none")}});
-  if (read.status != 200) return false;
-  const nlohmann::json revision = parse_json_text(read.body)["header"]["revision"];
-  const int compacted = post_json(call, "/v3/kv/compaction", {{"revision", revision}}).status;
-  return (compacted == 200 || compacted == 400) &&
-         post_json(call, "/v3/maintenance/defragment", nlohmann::json::object()).status == 200;
-}
-
 class FullDisks {
  public:
   FullDisks(Yield& yield, const scenarios::ClientContext& context, Console& console)
@@ -100,6 +99,29 @@ class FullDisks {
     for (const Machine& one : site_.machines) resize(one, small_bytes_ + draw(spread));
     hands_.deploy(static_cast<std::size_t>(context_.scenario.cluster.nodes.low), false);
     if (!Advisee(console_, hands_).settle()) return;
+    if (context_.slot.spec.value_bytes.low > kTinyValueBytesMax) {
+      fill_and_cure(are_equal);
+    } else if (is_mvcc()) {
+      fill_and_empty_mvcc();
+    } else {
+      padding_ = kLongKeyBytes << draw(3);
+      fill();
+      delete_ballast();
+      // A ring keeps each deleted key as a tombstone for a day, and these keys were its data.
+      for (const Machine* const one : site_.in_service()) {
+        if (site_.kind.is_ring()) resize(*one, kLargeDiskFactor * small_bytes_);
+      }
+    }
+    for (const Machine* const one : site_.in_service())
+      expect(one->clients.host + " is not ready", [&] {
+        return succeeds(call(*one), {"GET", "/readyz", "include=disk_space"});
+      });
+    expect("it takes no write", [this] { return write(next_ballast()); });
+    Advisee(console_, hands_).settle();
+  }
+
+ private:
+  void fill_and_cure(bool are_equal) {
     fill();
     // Whatever the store has accepted can be rebuilt on a volume of the same size.
     if (are_equal) {
@@ -111,15 +133,9 @@ class FullDisks {
       case 1: replace_disks(); break;
       default: replace_nodes(); break;
     }
-    for (const Machine* const one : site_.in_service())
-      expect(one->clients.host + " is not ready", [&] {
-        return succeeds(call(*one), {"GET", "/readyz", "include=disk_space"});
-      });
-    expect("it takes no write", [this] { return write(next_ballast()); });
-    Advisee(console_, hands_).settle();
   }
 
- private:
+  bool is_mvcc() const { return std::string_view(site_.kind.name) == "mvcc"; }
   std::size_t draw(std::size_t below) {
     return context_.random.below(Key("full_disks.draw").with(draws_++), below);
   }
@@ -169,8 +185,10 @@ class FullDisks {
   }
 
   // The keys fall into all partitions.
-  static std::string key_of(std::uint64_t n) {
-    return "k" + std::to_string(n % 10) + "-ballast" + std::to_string(n);
+  std::string key_of(std::uint64_t n) const {
+    std::string key = "k" + std::to_string(n % 10) + "-ballast" + std::to_string(n);
+    while (key.size() < padding_) key += "-" + hex16(combine(n, key.size()));
+    return key;
   }
   // An engine would compress a regular value to nothing.
   Ballast next_ballast() const {
@@ -179,27 +197,93 @@ class FullDisks {
       noise.push_back(static_cast<char>(combine(written_, i)));
     return {key_of(written_), encode_base64(noise)};
   }
+  bool succeeds_anywhere(const std::function<bool(const Call&)>& request) {
+    return std::ranges::any_of(site_.in_service(),
+                               [&](const Machine* one) { return request(call(*one)); });
+  }
   bool write(const Ballast& ballast) {
-    return std::ranges::any_of(site_.in_service(), [&](const Machine* one) {
-      return write_ballast(site_.kind, call(*one), ballast);
-    });
+    return succeeds_anywhere(
+        [&](const Call& at) { return write_ballast(site_.kind, at, ballast); });
   }
   // Until the store refuses, or has twice as much as fits on a small disk.
   void fill() {
-    const std::uint64_t most = 2 * small_bytes_ / (context_.slot.spec.value_bytes.low + 1);
+    const std::uint64_t most =
+        2 * small_bytes_ / (context_.slot.spec.value_bytes.low + padding_ + 1);
     while (written_ < most && holds_within(kFullAfter, [this] { return write(next_ballast()); }))
       ++written_;
   }
 
   void delete_ballast() {
     for (std::uint64_t n = 0; n <= written_; ++n)
-      expect("it refuses to delete " + key_of(n), [&] { return write({key_of(n)}); });
+      expect("it refuses to delete key " + std::to_string(n),
+             [&] { return write({key_of(n)}) || follow_refusal(); });
     // A controller drops history only until a majority has space, so a smaller volume stays full.
     const std::vector<Machine*> all = smallest_first();
     if (std::string_view(site_.kind.name) == "controller" &&
         capacity_.at(all[0]->id) < capacity_.at(all[1]->id))
       resize(*all[0], kLargeDiskFactor * small_bytes_);
-    if (std::string_view(site_.kind.name) != "mvcc") return;
+    if (is_mvcc()) defragment_all();
+  }
+
+  // Whatever a delete has done, the store must still read. Returns false, for the next attempt.
+  bool follow_refusal() {
+    expect("it answers no read after a delete", [this] {
+      return succeeds_anywhere([this](const Call& at) {
+        return site_.kind.access(at, key_of(0), /*writes=*/false).has_value();
+      });
+    });
+    if (!is_mvcc()) return false;
+    for (const Machine* const one : site_.in_service()) compact_and_defragment(call(*one));
+    return false;
+  }
+
+  // Returns the keys that the store may have, sorted. No other client has keys between them.
+  std::vector<std::string> fill_mvcc(std::int64_t lease) {
+    const std::size_t count = padding_ == 0 ? kKeysPerRequest : 2;
+    std::vector<std::string> keys;
+    for (bool has_space = true; has_space;) {
+      const std::string value = *next_ballast().value;
+      for (std::size_t i = 0; i < count; ++i) keys.push_back("/" + key_of(written_++));
+      has_space = holds_within(kFullAfter, [&] {
+        return succeeds_anywhere(
+            [&](const Call& at) { return put_all(at, std::span(keys).last(count), value, lease); });
+      });
+    }
+    std::ranges::sort(keys);
+    return keys;
+  }
+
+  // The operator compacts only when a delete is refused, and then tries half as many keys.
+  void fill_and_empty_mvcc() {
+    const auto how = static_cast<Deletion>(draw(3));
+    padding_ = draw(2) == 0 ? 0 : kLongKeyBytes << draw(4);
+    const std::int64_t lease = draw(3) == 0 ? kBallastLease : 0;
+    const auto grant = [lease](const Call& at) { return grant_lease(at, lease, kBallastTtl); };
+    if (lease != 0) expect("it grants no lease", [&] { return succeeds_anywhere(grant); });
+    const std::vector<std::string> keys = fill_mvcc(lease);
+    if (lease != 0) {
+      succeeds_anywhere([lease](const Call& at) { return revoke_lease(at, lease); });
+      console_.sleep(kBallastTtl);
+    }
+    const std::size_t most = how == Deletion::kSingleKeys ? kKeysPerRequest : keys.size();
+    std::size_t count = most;
+    for (std::span<const std::string> left = keys; !left.empty();
+         count = std::min(2 * count, most)) {
+      expect("it refuses to delete one of " + std::to_string(left.size()) + " keys", [&] {
+        count = std::min(count, left.size());
+        if (succeeds_anywhere(
+                [&](const Call& at) { return delete_all(at, left.first(count), how); }))
+          return true;
+        count = (count + 1) / 2;
+        return follow_refusal();
+      });
+      if (console_.judge.has_objected()) return;
+      left = left.subspan(count);
+    }
+    defragment_all();
+  }
+
+  void defragment_all() {
     // A member that lags may be rebuilt only after the others have shrunk. So those do not wait.
     std::vector<Machine*> left = site_.in_service();
     for (const Machine* const one : site_.in_service())
@@ -266,6 +350,7 @@ class FullDisks {
   std::map<NodeId, std::uint64_t> capacity_;
   std::uint64_t draws_ = 0;
   std::uint64_t written_ = 0;
+  std::size_t padding_ = 0;  // Keys have at least this length.
 };
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "nodes/controller/namespaces/tables.h"
 #include "nodes/controller/namespaces/write_behind.h"
 #include "nodes/machine/machine.h"
+#include "nodes/machine/scale.h"
 #include "nodes/storage/sqlite_store.h"
 #include "nodes/world/world.h"
 
@@ -27,7 +28,7 @@ Status with_advice(const Status& done);
 //  commit.
 //  2. The event loop never waits for SQLite, which runs on workers.
 //  3. Readers see all batches that have ended, and only whole commands.
-class Machine final : public machine::Machine {
+class Machine final : public machine::Machine, private machine::Scale {
  public:
   // REQUIRES: `root` is a directory for this machine alone, or not there. `follower` may be
   // nullptr, and outlives this.
@@ -57,6 +58,7 @@ class Machine final : public machine::Machine {
   Result<std::shared_ptr<machine::Capture>> capture(Yield& yield) override;
   std::uint64_t capture_bytes() const override;
   std::uint64_t bytes() const override;
+  const machine::Scale* scale() const override { return this; }
 
   // Shows the tables to `view`, on a worker, after all commands that were answered. An error: they
   // cannot be read.
@@ -68,6 +70,10 @@ class Machine final : public machine::Machine {
   std::int64_t history_bytes() const { return tables_->history_bytes(); }
 
  private:
+  // These two are in batch_scale.cc.
+  machine::Demand demand_of(BytesView command, bool is_tight) const override;
+  Result<machine::Weight> weigh(Yield& yield, BytesView bytes, std::uint64_t room) const override;
+
   Status use(Yield& yield, Result<std::shared_ptr<storage::SqliteStore>> opened);
   void forecast_batch();
   bool lacks_space() const { return !done_ && done_.error().code == Errc::kNoSpace; }

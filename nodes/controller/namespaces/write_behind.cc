@@ -1,6 +1,7 @@
 #include "nodes/controller/namespaces/write_behind.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 
 #include "nodes/base/assert.h"
@@ -23,6 +24,9 @@ constexpr std::uint64_t kKeyWeight = 256;
 constexpr std::uint64_t kDueWeight = 2 << 20;
 constexpr Duration kDueAfter = milliseconds(200);
 constexpr std::uint64_t kWeightMax = 2 * kDueWeight;
+// With long keys, SQLite's log and its checkpoint take up to this many times the weight.
+constexpr std::uint64_t kSpacePerWeight = 64;
+constexpr std::uint64_t kWeightThatFits = 2 << 10;
 // The changed pages stay in memory until the commit.
 constexpr std::uint64_t kCachedBytesMax = 12 << 20;
 // Of SQLite's own log. A checkpoint then copies it into the database.
@@ -83,6 +87,15 @@ Status WriteBehind::enqueue(Yield& yield, const Batch& batch) {
   if (has_failed()) return status_;
   if (lacks_space() || weight_ >= kWeightMax || marks::unusual("controller.full_queue")) {
     if (Status flushed = flush(yield); !flushed) return flushed;
+  }
+  // The queue is answered, so it must fit. The disk is asked whenever its weight doubles.
+  std::uint64_t next = weight_;
+  for (std::size_t i = 0; i < batch.commands.size(); ++i)
+    next += weight_of(batch.commands[i].view(), batch.executed[i].command);
+  if (weight_ != 0 && next >= kWeightThatFits && std::bit_width(next) != std::bit_width(weight_) &&
+      world_.disk.free_bytes(yield) / kSpacePerWeight < next) {
+    if (Status flushed = flush(yield); !flushed) return flushed;
+    if (Status copied = shorten_log(yield); !copied) return copied;
   }
   for (std::size_t i = 0; i < batch.commands.size(); ++i) {
     const Batch::Executed& executed = batch.executed[i];

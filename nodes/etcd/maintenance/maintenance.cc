@@ -20,9 +20,8 @@
 namespace plumbline::etcd {
 namespace {
 
-// A defragmentation that lacks space uses the node's reserve.
-constexpr int kAttemptsWithReserve = 10;
-constexpr Duration kReserveIsFreeAfter = milliseconds(100);
+// A full member begins to rewrite its tables within a second of an erasure.
+constexpr Duration kOthersRewriteWithin = milliseconds(1200);
 
 namespace pb = etcdserverpb;
 using http2::GrpcCode;
@@ -209,29 +208,24 @@ GrpcStatus Maintenance::answer_defragment(Yield& yield, http2::ServerCall& call)
 }
 
 // Records are removed through the log, because equal logs must give equal records. Tables are
-// rewritten on this member only.
+// rewritten on this member only. If the erasures do not fit at once, the two steps take turns.
 GrpcStatus Maintenance::defragment(Yield& yield, const Bytes& origin) {
-  const replica::Reply swept = sweeper_.sweep(yield, origin);
-  if (swept.how != replica::Ended::kDone) return failure_of(swept);
-  if (const access::Denied denial = denial_in(swept.answer)) return grpc_status(*denial);
-  if (machine().engine() == nullptr) return {};
-  for (std::optional<Bytes> from(std::in_place); from;) {
-    Result<std::optional<Bytes>> next = machine().engine()->rewrite_tables(yield, *from);
-    log::SpaceClaim reserve;
-    for (int i = 0; i < kAttemptsWithReserve && !next && next.error().code == Errc::kNoSpace; ++i) {
-      reserve = group_.borrow_reserve();
-      world_.tasks.sleep_until(yield, world_.clock.now() + kReserveIsFreeAfter);
-      next = machine().engine()->rewrite_tables(yield, *from);
-    }
-    // After a failed sync, the engine stays stopped until the next start.
-    if (!next && next.error().code == Errc::kIo) group_.report_damage(next.error());
-    if (!next)
+  for (bool is_first = true;; is_first = false) {
+    const auto before = sweeper_.progress();
+    const replica::Reply swept = sweeper_.sweep(yield, origin);
+    const bool goes_on = swept.how == replica::Ended::kNoSpace && machine().engine() != nullptr &&
+                         (is_first || sweeper_.progress() != before);
+    if (swept.how != replica::Ended::kDone && !goes_on) return failure_of(swept);
+    if (const access::Denied denial = denial_in(swept.answer)) return grpc_status(*denial);
+    if (machine().engine() == nullptr) return {};
+    if (const Status done = sweeper_.rewrite_all(yield); !done) {
+      if (goes_on) return failure_of(swept);
       return {GrpcCode::kUnavailable,
-              because(why::kDiskFailed, "cannot defragment: ") + next.error().message()};
-    from = std::move(*next);
-    group_.renew_snapshot();
+              because(why::kDiskFailed, "cannot defragment: ") + done.error().message()};
+    }
+    if (!goes_on) return {};
+    world_.tasks.sleep_until(yield, world_.clock.now() + kOthersRewriteWithin);
   }
-  return {};
 }
 
 }  // namespace plumbline::etcd

@@ -9,6 +9,7 @@
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/maintenance/maintenance_requests.h"
 #include "nodes/etcd/maintenance/rewrite_plan.h"
+#include "nodes/etcd/maintenance/sweep_step.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -20,6 +21,8 @@ constexpr std::uint64_t kErasedForRewrite = 1'000;
 constexpr std::uint64_t kUnusedBytesForRewrite = 1 << 20;
 // Rewrites take at most about 5 % of the time.
 constexpr std::int64_t kRestPerRewrite = 20;
+constexpr int kAttemptsWithReserve = 10;
+constexpr Duration kReserveIsFreeAfter = milliseconds(100);
 
 }  // namespace
 
@@ -32,14 +35,71 @@ Sweeper::Sweeper(World& world, replica::Group& group, LiveState& live, Executor&
 replica::Reply Sweeper::sweep(Yield& yield, const Bytes& origin) {
   const std::int64_t compacted = machine_of(group_).compacted();
   replica::Reply reply;
-  for (std::optional<mvcc::Position> from(std::in_place); from;) {
-    reply = executor_.execute(yield, Blob(origin + sweep_command(*from)), Instant::never());
+  std::uint32_t changes_max = SweepStep::kChangesMax;
+  for (std::optional<mvcc::Position> from(resumes_at_); from;) {
+    const Blob command(origin + sweep_command(SweepStep{*from, changes_max}));
+    reply = executor_.execute(yield, command, Instant::never());
+    if (reply.how == replica::Ended::kNoSpace) {
+      resumes_at_ = *from;
+      // The erasures of very long keys may never fit in a whole step.
+      changes_max /= 4;
+      if (changes_max > 0 && executor_.leads() && group_.requests().takes_deletes() &&
+          group_.requests().have_all_reported_room()) {
+        continue;
+      }
+    }
     if (reply.how != replica::Ended::kDone || denial_in(reply.answer)) return reply;
     marks::may_stall(yield, "etcd.swept");
     from = rest_of_sweep(reply.answer);
   }
+  resumes_at_ = {};
   swept_ = std::max(swept_, compacted);
   return reply;
+}
+
+std::pair<mvcc::Position, mvcc::Position> Sweeper::progress() const {
+  return {machine_of(group_).store().dropped(), resumes_at_};
+}
+
+Status Sweeper::rewrite_all(Yield& yield) {
+  const fiber::Lock lock(rewriting_all_, yield);
+  const mvcc::Position dropped = machine_of(group_).store().dropped();
+  const ErasedVersions erased = std::exchange(live_.erased, {});
+  for (std::optional<Bytes> from(std::in_place); from;) {
+    Result<std::optional<Bytes>> next = machine_of(group_).engine()->rewrite_tables(yield, *from);
+    log::SpaceClaim reserve;
+    for (int i = 0; i < kAttemptsWithReserve && !next && next.error().code == Errc::kNoSpace; ++i) {
+      reserve = group_.borrow_reserve();
+      world_.tasks.sleep_until(yield, world_.clock.now() + kReserveIsFreeAfter);
+      next = machine_of(group_).engine()->rewrite_tables(yield, *from);
+    }
+    // After a failed sync, the engine stays stopped until the next start.
+    if (!next && next.error().code == Errc::kIo) group_.report_damage(next.error());
+    if (!next) {
+      live_.erased.add(erased);
+      return next.error();
+    }
+    from = std::move(*next);
+    group_.renew_snapshot();
+  }
+  rewritten_to_ = dropped;
+  return {};
+}
+
+// All members must do this by themselves, because a sweep goes on only while a quorum has room.
+void Sweeper::free_full_disk(Yield& yield, bool is_asked) {
+  if (!group_.requests().takes_deletes()) return;
+  if (machine_of(group_).compacted() > swept_ && (is_asked || executor_.leads())) sweep(yield, {});
+  const Machine& machine = machine_of(group_);
+  const bool has_erased = live_.erased.count != 0 || machine.store().dropped() != rewritten_to_;
+  const Instant begun = world_.clock.now();
+  if (machine.engine() == nullptr || !has_erased || begun < full_rests_until_) return;
+  is_rewriting_ = true;
+  const Status done = rewrite_all(yield);
+  is_rewriting_ = false;
+  if (!done && done.error().code == Errc::kCorrupt) group_.report_damage(done.error());
+  const Instant now = world_.clock.now();
+  if (!done) full_rests_until_ = now + (now - begun) * kRestPerRewrite;
 }
 
 void Sweeper::finish(Yield& yield, Instant deadline) {
@@ -68,8 +128,9 @@ void Sweeper::run(Yield& yield) {
         was_asked_.wait_until(yield, world_.tasks, world_.clock.now() + kLookForGarbageEvery);
     was_asked_.clear();
     const std::uint64_t asked = asked_;
-    // A defragmentation knows how to use the reserve of a full disk.
-    if (group_.core() != nullptr && !group_.disk_is_full()) {
+    if (group_.core() != nullptr && group_.disk_is_full()) {
+      free_full_disk(yield, is_asked);
+    } else if (group_.core() != nullptr) {
       const bool has_garbage = machine_of(group_).compacted() > swept_;
       if (has_garbage && (is_asked || executor_.leads())) sweep(yield, {});
       // A measurement that is under way may have begun before the sweep.

@@ -20,10 +20,6 @@ namespace {
 constexpr std::uint32_t kStateVersion = 1;
 constexpr std::size_t kStateBytes = 40;
 
-// For how many earlier changes a request removes what they have made unreadable: for more than it
-// makes itself, so that this does not pile up, and for few enough to not delay it.
-constexpr std::uint64_t kDropsPerChange = 4;
-
 bool is_known_state(BytesView state) {
   return state.size() == kStateBytes && number_at<std::uint32_t>(state, 0) == kStateVersion;
 }

@@ -55,6 +55,10 @@ struct Tally {
 // Operations must have passed validate().
 class Store {
  public:
+  // For how many earlier changes a request removes what they have made unreadable: for more than it
+  // makes itself, so that this does not pile up, and for few enough to not delay it.
+  static constexpr std::uint64_t kDropsPerChange = 4;
+
   // Continues with what the backend holds. `known` has page counts of earlier stores, if given.
   // REQUIRES: the backend and `known` outlive it.
   explicit Store(Backend& backend, const PageCounts* known = nullptr);

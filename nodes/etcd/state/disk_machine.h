@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "nodes/etcd/mvcc/layout.h"
+#include "nodes/etcd/state/disk_scale.h"
 #include "nodes/etcd/state/indexed_backend.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/etcd/state/slicing.h"
@@ -63,6 +64,7 @@ class DiskMachine final : public Machine {
   std::uint64_t capture_bytes() const override { return 2 * options_.flush_bytes; }
   std::uint64_t bytes() const override { return engine_->bytes(); }
   std::uint64_t compaction_bytes() const override { return engine_->compaction_bytes(); }
+  const machine::Scale* scale() const override { return &scale_; }
   storage::Engine* engine() const override { return engine_.get(); }
   Revision revision_beside_large_command() const override {
     const bool is_large = backend_->writes() >= slicing_.records || engine_->is_in_large_commit();
@@ -114,6 +116,7 @@ class DiskMachine final : public Machine {
   const std::string root_;
   storage::EngineOptions options_;
   const Slicing slicing_;
+  const DiskScale scale_{world_, *this, options_};
   std::optional<std::uint64_t> key_index_bytes_;
   std::uint64_t records_ = 0;  // written in this slice
   std::unique_ptr<storage::Engine> engine_;

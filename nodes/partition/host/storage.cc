@@ -14,6 +14,7 @@ constexpr std::size_t kPageRecords = 1000;
 // Between two pages of garbage, so that clients come first.
 constexpr Duration kCollectPause = milliseconds(10);
 constexpr Duration kCollectWhenFullPause = milliseconds(500);
+constexpr Duration kLookAtRewriteEvery = milliseconds(50);
 
 }  // namespace
 
@@ -62,6 +63,17 @@ Status Storage::flush(Yield& yield) {
   return committed ? store_->flush(yield) : committed;
 }
 
+bool Storage::wait_for_rewrite(Yield& yield, Instant deadline) {
+  using Rewrite = state_store::StateStore::Rewrite;
+  for (std::shared_ptr<void> reserve;;) {
+    const Rewrite rewrite = store_->catch_up_with_erasures(yield);
+    if (rewrite == Rewrite::kNotNeeded) return true;
+    if (world_.clock.now() + kLookAtRewriteEvery >= deadline) return false;
+    if (rewrite == Rewrite::kLacksSpace && reserve == nullptr && borrow_) reserve = borrow_();
+    world_.tasks.sleep_until(yield, world_.clock.now() + kLookAtRewriteEvery);
+  }
+}
+
 std::uint64_t Storage::make_number(std::uint64_t count) {
   staged_[kLastNumberKey] = hex16(last_number_ += count);
   return last_number_ - count + 1;
@@ -80,6 +92,7 @@ void Storage::drop(Span span) {
 void Storage::collect(Yield& yield) {
   for (; !garbage_.empty(); garbage_.pop_front()) {
     for (Bytes from = garbage_.front().from; !from.empty();) {
+      wait_for_rewrite(yield);
       const Status erased = erase_page(yield, from);
       if (!erased && erased.error().code != Errc::kNoSpace) return halt(erased.error());
       world_.tasks.sleep_until(

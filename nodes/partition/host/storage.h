@@ -26,6 +26,10 @@ class Storage {
   Status commit(Yield& yield);
   Status flush(Yield& yield);
   void free_space(const std::function<bool()>& is_wanted) { store_->free_space(is_wanted); }
+  // For a task that erases many rows, between two pages. False: the deadline has passed.
+  bool wait_for_rewrite(Yield& yield, Instant deadline = Instant::never());
+  // `borrow` releases the node's reserve for as long as its result lives.
+  void use_reserve(std::function<std::shared_ptr<void>()> borrow) { borrow_ = std::move(borrow); }
   std::uint64_t flush_bytes() const { return store_->flush_bytes(); }
   std::uint64_t bytes() const { return store_->bytes(); }
 
@@ -50,6 +54,7 @@ class Storage {
   fiber::Mutex committing_;
   std::uint64_t last_number_ = 0;
   std::deque<Span> garbage_;
+  std::function<std::shared_ptr<void>()> borrow_;
 };
 
 // Calls `take` for each page of the span, until that returns an error.

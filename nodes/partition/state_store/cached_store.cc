@@ -75,6 +75,9 @@ class CachedStore final : public StateStore {
   void free_space(const std::function<bool()>& is_wanted) override {
     durable_->free_space(is_wanted);
   }
+  Rewrite catch_up_with_erasures(Yield& yield) override {
+    return durable_->catch_up_with_erasures(yield);
+  }
 
  private:
   class CachedView final : public View {

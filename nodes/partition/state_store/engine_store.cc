@@ -14,6 +14,9 @@ namespace plumbline::state_store {
 namespace {
 
 constexpr Duration kRewriteAgainAfter = milliseconds(500);
+// Erasures stop waiting for a rewrite that fails this often in a row.
+constexpr int kRewriteFailuresMax = 4;
+constexpr std::uint64_t kBytesBesideErasedKey = 16;
 
 class EngineView final : public View {
  public:
@@ -93,8 +96,11 @@ class EngineStore final : public StateStore {
 
   std::shared_ptr<View> view() override { return view_of(world_, *engine_); }
   Status commit(Yield& yield, const Writes& writes) override {
-    const auto erases = [](const auto& write) { return !write.second; };
-    has_erased_ = has_erased_ || std::any_of(writes.begin(), writes.end(), erases);
+    for (const auto& [key, value] : writes) {
+      if (value) continue;
+      has_erased_ = true;
+      erased_bytes_ += key.size() + kBytesBesideErasedKey;
+    }
     return commit_to(yield, *engine_, writes);
   }
   Status flush(Yield& yield) override { return engine_->flush(yield); }
@@ -105,17 +111,36 @@ class EngineStore final : public StateStore {
   std::uint64_t bytes() const override { return engine_ ? engine_->bytes() : 0; }
 
   void free_space(const std::function<bool()>& is_wanted) override {
-    if (!is_wanted() || std::exchange(is_rewriting_, true)) return;
+    if (!(is_awaited_ || is_wanted()) || std::exchange(is_rewriting_, true)) return;
     world_.tasks.spawn("rewrite tables", [this, is_wanted](Yield& yield) {
-      while ((rewrite_from_ || has_erased_) && is_wanted()) {
-        if (rewrite_next_table(yield) && rewrite_from_) continue;
+      while ((rewrite_from_ || has_erased_) && (is_awaited_ || is_wanted())) {
+        failures_ = rewrite_next_table(yield) ? 0 : failures_ + 1;
+        if (failures_ == 0 && rewrite_from_) continue;
+        if (failures_ % kRewriteFailuresMax == 0) let_erasures_go_on();
         world_.tasks.sleep_until(yield, world_.clock.now() + kRewriteAgainAfter);
       }
+      if (is_awaited_) let_erasures_go_on();
       is_rewriting_ = false;
     });
   }
 
+  // The node's reserve has flush_bytes(), and is among the free space once the node is full.
+  Rewrite catch_up_with_erasures(Yield& yield) override {
+    if (erased_bytes_ < options_.flush_bytes / 4) return Rewrite::kNotNeeded;
+    const std::uint64_t free = world_.disk.free_bytes(yield);
+    if (free / 2 > flush_bytes()) let_erasures_go_on();
+    is_awaited_ = erased_bytes_ > std::max(free, flush_bytes() / 2) / 4;
+    if (!is_awaited_) return Rewrite::kNotNeeded;
+    free_space([] { return false; });
+    return failures_ == 0 ? Rewrite::kRunning : Rewrite::kLacksSpace;
+  }
+
  private:
+  void let_erasures_go_on() {
+    is_awaited_ = false;
+    erased_bytes_ = 0;
+  }
+
   // The next commit or flush reports an error other than a lack of space.
   bool rewrite_next_table(Yield& yield) {
     // This may flush, and a flush that fails would stop all commits.
@@ -132,6 +157,9 @@ class EngineStore final : public StateStore {
   std::unique_ptr<storage::Engine> engine_;
   bool has_erased_ = true;  // since the last pass over the tables began
   bool is_rewriting_ = false;
+  bool is_awaited_ = false;
+  int failures_ = 0;                // in a row
+  std::uint64_t erased_bytes_ = 0;  // since the last pass ended
   std::optional<Bytes> rewrite_from_;
 };
 

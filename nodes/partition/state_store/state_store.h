@@ -61,6 +61,10 @@ class StateStore {
   virtual std::uint64_t bytes() const { return flush_bytes(); }
   // Frees the space of erased keys in the background, as long as `is_wanted` returns true.
   virtual void free_space(const std::function<bool()>& /*is_wanted*/) {}
+  // An erasure takes space until the files are rewritten. This begins that rewrite when further
+  // erasures could use up the space that it needs, and they should then wait.
+  enum class Rewrite : std::uint8_t { kNotNeeded, kRunning, kLacksSpace };
+  virtual Rewrite catch_up_with_erasures(Yield& /*yield*/) { return Rewrite::kNotNeeded; }
 };
 
 using MakeStateStore = std::function<std::unique_ptr<StateStore>(World&)>;

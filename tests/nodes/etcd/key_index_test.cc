@@ -11,6 +11,7 @@
 
 #include "network/etcd/messages.pb.h"
 #include "nodes/etcd/maintenance/maintenance_requests.h"
+#include "nodes/etcd/maintenance/sweep_step.h"
 #include "nodes/etcd/mvcc/key_scan.h"
 #include "nodes/etcd/mvcc/memory_backend.h"
 #include "nodes/etcd/state/disk_machine.h"

@@ -102,11 +102,6 @@ std::vector<std::string> row_of(const Json& member, const Json& status) {
           text_in(status, "server")};
 }
 
-std::string advice_for(std::uint32_t node, const Json& status) {
-  if (text_in(status, "disk") != "full") return "";
-  return "node " + std::to_string(node) + " has a full disk; delete keys, or free space\n";
-}
-
 // With a node that has answered, but has left the ring or has not joined it yet.
 Json members_in(const Reports& reports) {
   Json members = reports.newest.at("members");
@@ -150,7 +145,7 @@ Report status(const Store& store) {
     // Its peers may not know yet that it has started again on an empty disk.
     member["whole"] = !own.is_null() && is_whole(own);
     vitals.show(own.is_null() ? 0 : node, rows.emplace_back(row_of(member, own)), member);
-    advice += advice_for(node, own);
+    if (text_in(own, "disk") == "full") advice += vitals.advice_for_full(node, "ring");
   }
   const std::string quorums = "copies of each key: " + text_in(reports.newest, "copies") + "; " +
                               text_in(reports.newest, "read_quorum") + " to read, " +

@@ -40,7 +40,7 @@ Fate fate_of(const http2::Reply& reply) {
 }
 
 bool has_met_limit(const CallResult& result) {
-  return result.problem.ends_with("database space exceeded") ||
+  return result.problem.find("database space exceeded") != std::string::npos ||
          result.problem.ends_with("corrupt cluster") ||
          result.problem.starts_with("etcdserver: response is too large");
 }

@@ -23,12 +23,22 @@ void send_file(Yield& yield, Store& store, machine::Capture& file, http1::WriteB
   }
 }
 
+// The checkpoint before a backup may be the first work that finds the disk full.
+Result<std::shared_ptr<machine::Capture>> capture_with_reserve(Yield& yield, Store& store) {
+  constexpr Duration kReserveIsFreeAfter = milliseconds(300);
+  auto file = store.machine().back_up(yield);
+  if (file || file.error().code != Errc::kNoSpace) return file;
+  const log::SpaceClaim reserve = store.borrow_reserve();
+  store.world().tasks.sleep_until(yield, store.world().clock.now() + kReserveIsFreeAfter);
+  return store.machine().back_up(yield);
+}
+
 // `place` lives as long as the download.
 http1::Response begin_backup(Yield& yield, Store& store, const Access& access,
                              std::shared_ptr<backup::Place> place) {
   if (const auto failure = store.catch_up(yield)) return refuse(*failure);
   if (const auto refusal = store.guard().check(access)) return refuse(*refusal);
-  const auto file = store.machine().back_up(yield);
+  const auto file = capture_with_reserve(yield, store);
   if (!file && file.error().code == Errc::kNoSpace) {
     return refuse(
         {507, because(why::kNoRoomForBackup,

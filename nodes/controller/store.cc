@@ -40,7 +40,9 @@ Refusal failure_of(const replica::Reply& reply) {
     case replica::Ended::kNotReady:
       return {503, "the leader refuses this member; all need the same administrator's token"};
     case replica::Ended::kNoSpace:
-      return {507, because(why::kDiskFull, "the disk of the server is full")};
+      return {507, because(why::kDiskFull, reply.detail.empty()
+                                               ? "the disk of the server is full"
+                                               : "the request is too large: " + reply.detail)};
     case replica::Ended::kInvalid: return {400, reply.detail};
     case replica::Ended::kDone:
     case replica::Ended::kUnknown:

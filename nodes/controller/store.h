@@ -68,6 +68,7 @@ class Store {
   Refusal report_damage(const Error& error);
 
   const namespaces::Machine& machine() const { return machine_of(group_); }
+  log::SpaceClaim borrow_reserve() { return group_.borrow_reserve(); }
   World& world() const { return world_; }
   const replica::Group& group() const { return group_; }
   LiveState& live() { return *live_; }

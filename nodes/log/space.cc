@@ -56,7 +56,7 @@ Space::Update Space::measure(const Facts& facts) {
   }
   if (!is_full()) return release(facts.now, state_with(available));
   PLUMB_ASSERT(held_ == 0);
-  enter(state_with(available), facts.now);
+  state_ = state_with(available);
   measure_at_ = facts.now + kMeasureEvery;
   return {.frees = true, .offers_segment = state_ == State::kFull};
 }
@@ -71,21 +71,9 @@ std::uint64_t Space::room_for_commands(std::uint64_t free) const {
   return minus(minus(plus(free, held_), claimed()), mark_ / kMarkPerDeletes);
 }
 
-// Space that is only lent comes back by itself.
-void Space::enter(State next, Instant now) {
-  state_ = next;
-  const auto borrows = [](const auto& one) { return !one.second.waits; };
-  if (next != State::kExhausted || std::ranges::any_of(claims_, borrows)) {
-    exhaustion_ = 0;
-    return;
-  }
-  if (exhaustion_ == 0) exhaustion_ = ++last_claim_;
-  failed_until_ = now + kFailureCountsFor;
-}
-
 // The work that has failed gets a moment to use the space.
 Space::Update Space::release(Instant now, State next) {
-  enter(next, now);
+  state_ = next;
   held_ = 0;
   measure_at_ = now + kMeasureEvery;
   return {.releases = true, .frees = true};
@@ -94,19 +82,17 @@ Space::Update Space::release(Instant now, State next) {
 void Space::note_taken() {
   PLUMB_ASSERT(taking_ >= mark_);
   held_ = std::exchange(taking_, 0);
-  if (state_ != State::kReleasing) enter(State::kWritable, {});
+  if (state_ != State::kReleasing) state_ = State::kWritable;
 }
 
 // A reserve that is being taken may be on the disk already.
-void Space::note_failure(Instant now) {
+void Space::note_failure() {
   const bool has_reserve = held_ != 0 || taking_ != 0 || state_ == State::kReleasing;
-  enter(has_reserve ? State::kReleasing : State::kExhausted, now);
-  failed_until_ = now + kFailureCountsFor;
+  state_ = has_reserve ? State::kReleasing : State::kExhausted;
 }
 
 Space::Update Space::note_log_failure(Instant now) {
   taking_ = room_for_copies_ = 0;
-  failed_until_ = now + kFailureCountsFor;
   return release(now, state_ == State::kFull ? State::kFull : State::kExhausted);
 }
 
@@ -141,7 +127,7 @@ std::optional<Space::ClaimId> Space::admit(const Facts& facts, std::uint64_t byt
   if (has_reserve || !is_full()) state_ = State::kReleasing;
   if (refusal_ == 0) claims_[refusal_ = ++last_claim_] = {.waits = true};
   wanted_ = bytes + segment_bytes_;
-  refused_until_ = failed_until_ = facts.now + kFailureCountsFor;
+  refused_until_ = facts.now + kFailureCountsFor;
   return std::nullopt;
 }
 
@@ -161,16 +147,6 @@ std::uint64_t Space::claimed() const {
   return bytes;
 }
 
-// Without failures, the work only waits for a long snapshot that frees space.
-Space::ClaimId Space::stuck_on(Instant now) const {
-  if (now >= failed_until_) return 0;
-  for (const auto& [id, claim] : claims_) {
-    if (exhaustion_ != 0 && exhaustion_ < id) break;
-    if (claim.waits && (id != refusal_ || now < refused_until_)) return id;
-  }
-  return exhaustion_;
-}
-
 // Work that waits does not count, because the snapshot may make it needless.
 std::uint64_t Space::room_for_snapshot(std::uint64_t free) const {
   std::uint64_t room = minus(plus(free, held_), segment_bytes_);
@@ -179,16 +155,14 @@ std::uint64_t Space::room_for_snapshot(std::uint64_t free) const {
 }
 
 std::uint64_t Space::room_without(std::uint64_t own_bytes, std::uint64_t free) const {
-  const bool waits = std::ranges::any_of(claims_, [](const auto& one) { return one.second.waits; });
-  const std::uint64_t kept = segment_bytes_ + (waits ? mark_ / kMarkPerDeletes : mark_);
-  return minus(plus(free, own_bytes), kept);
+  return minus(plus(free, own_bytes), segment_bytes_ + mark_ / kMarkPerDeletes);
 }
 
 std::uint64_t Space::hash(Instant now) const {
   std::uint64_t hash = combine(mix(static_cast<std::uint64_t>(state_)), held_);
   for (const std::uint64_t part : {mark_, taking_, wanted_bytes(now)}) hash = combine(hash, part);
   for (const auto& [id, claim] : claims_) hash = combine(combine(hash, claim.bytes), claim.waits);
-  return combine(combine(hash, stuck_on(now) != 0), exhaustion_ != 0);
+  return hash;
 }
 
 }  // namespace plumbline::log

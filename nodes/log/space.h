@@ -56,7 +56,7 @@ class Space {
   using ClaimId = std::uint32_t;
 
   static constexpr Duration kMeasureEvery = milliseconds(100);
-  // Work that lacks space tries again more often than this, and so does a leader with a snapshot.
+  // A leader repeats the offer of a snapshot more often than this.
   static constexpr Duration kFailureCountsFor = seconds(3);
 
   explicit Space(std::uint64_t segment_bytes) : segment_bytes_(segment_bytes) {}
@@ -69,7 +69,7 @@ class Space {
   Update measure(const Facts& facts);
   void note_taken();
   // A write has found no space.
-  void note_failure(Instant now);
+  void note_failure();
   // The same for the log, which cannot go on without a new segment.
   Update note_log_failure(Instant now);
   void note_appended(std::uint64_t bytes);
@@ -91,9 +91,6 @@ class Space {
   bool is_full() const { return state_ != State::kWritable; }
   std::uint64_t mark() const { return mark_; }
   std::uint64_t held() const { return held_; }
-  // Work that has failed may claim the reserve. An exhausted node has none to lend, and such a
-  // claim would only hide from stuck_on() how long it has been exhausted.
-  bool has_space_to_lend() const { return exhaustion_ == 0; }
   // A full node may still store copies of data that other nodes have accepted.
   // Half of the mark stays free, so that it can still rewrite its files.
   bool has_space_for_copies() const { return !is_full() || room_for_copies_ > 0; }
@@ -105,15 +102,12 @@ class Space {
   bool has_used_up_room() const { return room_ == 0; }
   // The log has begun a segment since the reserve was last taken.
   bool has_grown(std::uint64_t segments) const { return segments_ && segments > *segments_; }
-  // Not zero while the node cannot follow its log or stays exhausted, although it tries to free
-  // space. The number stays the same as long as the same cause lasts.
-  ClaimId stuck_on(Instant now) const;
   // The free space that a refused snapshot needs. Zero if there is none.
   std::uint64_t wanted_bytes(Instant now) const { return now < refused_until_ ? wanted_ : 0; }
   // The size of the largest snapshot that admit() would take.
   std::uint64_t room_for_snapshot(std::uint64_t free) const;
-  // The same for a node that first removes its files, of this size. It must gain from that: it can
-  // then apply deletes if it cannot follow its log now, and is writable otherwise.
+  // The same for a node that first removes its files, of this size. It must then still be able to
+  // apply deletes.
   std::uint64_t room_without(std::uint64_t own_bytes, std::uint64_t free) const;
 
   // For the model checker, whose steps have no times: equal for values that behave alike.
@@ -127,7 +121,6 @@ class Space {
 
   Update release(Instant now, State next);
   State state_with(std::uint64_t available);
-  void enter(State next, Instant now);
   std::uint64_t claimed() const;
   void end_refusal();
 
@@ -141,10 +134,8 @@ class Space {
   std::uint64_t room_for_copies_ = 0;
   bool knows_free_space_ = false;
   Instant measure_at_;
-  Instant failed_until_;
   std::map<ClaimId, Claim> claims_;
   ClaimId last_claim_ = 0;
-  ClaimId exhaustion_ = 0;  // A number for the present time in kExhausted, like that of a claim.
   // The snapshot that was refused last.
   ClaimId refusal_ = 0;
   std::uint64_t wanted_ = 0;

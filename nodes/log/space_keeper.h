@@ -41,7 +41,7 @@ class SpaceKeeper {
   // A flush has found no space.
   Status note_log_failure(Yield& yield, Log& log);
 
-  void note_failure() { space_->note_failure(world_.clock.now()); }
+  void note_failure() { space_->note_failure(); }
   void note_appended(std::uint64_t bytes) { space_->note_appended(bytes); }
   void note_new_state() { space_->note_new_state(); }
   // See Space. After these, check() may be due.

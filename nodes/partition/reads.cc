@@ -150,8 +150,10 @@ Result<mkv::Reply> Reads::get(Yield& yield, const Reading& at, const mkv::Comman
 // An empty write moves the timestamp.
 mkv::Reply Reads::read(Yield& yield, GroupId group, const mkv::Call& call, Instant deadline) {
   const std::shared_ptr<Part> part = context_.parts->find(group);
+  const replica::Group* const member = context_.node.group(group);
   const bool may_answer =
-      part != nullptr && (context_.parts->leads(group) || part->shape().policy() == mkv::TWO_PHASE);
+      part != nullptr && !(member != nullptr && member->is_behind()) &&
+      (context_.parts->leads(group) || part->shape().policy() == mkv::TWO_PHASE);
   if (!may_answer) return make_reply(mkv::Reply::ELSEWHERE);
   const Writer::Place place(writer_, group);
   if (auto full = place.refusal()) return *full;

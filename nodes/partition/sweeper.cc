@@ -24,6 +24,9 @@ constexpr int kRestPerSweep = 50;
 }  // namespace
 
 void Sweeper::run(Yield& yield) {
+  context_.parts->storage().use_reserve([this] {
+    return std::make_shared<log::SpaceClaim>(context_.node.group(kRegistryGroup)->borrow_reserve());
+  });
   for (;;) {
     context_.pause(yield, kSweepRound);
     std::erase_if(passes_,
@@ -83,6 +86,7 @@ Sweeper::Pass Sweeper::sweep(Yield& yield, Part& part) {
     const Status committed = storage.commit(yield);
     if (!committed && committed.error().code != Errc::kNoSpace) storage.halt(committed.error());
     storage.free_space([this] { return context_.node.is_full(); });
+    storage.wait_for_rewrite(yield);
   }
   pass.next = context_.after((context_.world.clock.now() - began) * kRestPerSweep);
   return pass;

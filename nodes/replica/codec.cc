@@ -241,11 +241,21 @@ Bytes compressed(Bytes message) {
 }
 
 // Protobuf merges messages that follow each other.
-Bytes with_disk_full(Bytes message, bool is_full) {
+Bytes with_disk_full(Bytes message, bool is_full, bool log_waits) {
   if (!is_full) return message;
   wire::PeerMessage flag;
   flag.set_disk_full(true);
+  flag.set_log_waits(log_waits);
   flag.AppendToString(&message);
+  return message;
+}
+
+Bytes with_room(Bytes message, std::optional<DiskRoom> room) {
+  if (!room) return message;
+  wire::PeerMessage fields;
+  fields.set_room(room->bytes);
+  fields.set_room_after(room->applied.value);
+  fields.AppendToString(&message);
   return message;
 }
 
@@ -256,6 +266,8 @@ std::optional<PeerMessage> decode_peer(BytesView bytes) {
   std::optional<PeerMessage> message = kind_from_wire(in);
   if (message) message->life = in.life();
   if (message) message->disk_full = in.disk_full();
+  if (message) message->log_waits = in.log_waits();
+  if (message && in.has_room()) message->room = {in.room(), LogIndex(in.room_after())};
   if (message && in.has_group_identity()) {
     message->identity = raft::GroupIdentity(in.group_identity());
   }

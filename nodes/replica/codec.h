@@ -7,6 +7,7 @@
 #include "nodes/base/ids.h"
 #include "nodes/raft/types.h"
 #include "nodes/replica/command.h"
+#include "nodes/replica/disk_room.h"
 #include "nodes/replica/snapshot_message.h"
 
 namespace plumbline::wire {
@@ -31,8 +32,10 @@ struct PeerMessage {
   std::optional<raft::GroupIdentity> identity = {};
   // With an offer to sleep: the start of the node that has made it (neighbours.h).
   std::uint64_t life = 0;
-  bool disk_full = false;  // with a Raft message: that of the sender
-  LogIndex applied = {};   // the same
+  bool disk_full = false;             // with a Raft message: that of the sender
+  bool log_waits = false;             // the same
+  LogIndex applied = {};              // the same
+  std::optional<DiskRoom> room = {};  // the same
 };
 
 // `identity`: of the group; zero while it is not known.
@@ -43,7 +46,8 @@ Bytes encode(GroupId group, const SnapshotAck& ack, raft::GroupIdentity identity
 // The same encoded message, in fewer bytes if that is worth the time of its receiver.
 Bytes compressed(Bytes message);
 // Sets wire::PeerMessage::disk_full in an encoded message.
-Bytes with_disk_full(Bytes message, bool is_full);
+Bytes with_disk_full(Bytes message, bool is_full, bool log_waits = false);
+Bytes with_room(Bytes message, std::optional<DiskRoom> room);
 // A chunk that is handed out has passed its checksum and lies within its content; it brings a
 // message of its content when, and only when, it is the first or the last.
 std::optional<PeerMessage> decode_peer(BytesView bytes);

@@ -12,9 +12,6 @@ namespace {
 
 const trace::Probe kSendsAway{"replica.sends_clients_away", trace::Probe::Need::kOptional};
 
-// Election time-outs between two attempts of a leader that is behind to hand over.
-constexpr int kHandOverEvery = 10;
-
 }  // namespace
 
 // Without a leader it may be the last member, whose old data is better than none.
@@ -31,11 +28,7 @@ std::optional<std::string> Group::why_behind() const {
 void Group::watch_lag(LogIndex applied_elsewhere) {
   const Instant now = world_.clock.now();
   lag_.note_other(applied_elsewhere, applied_, now);
-  if (leading_ && lag_.is_behind(now) && now >= hand_over_at_ &&
-      core_->others_can_lead(/*with_own_vote=*/false)) {
-    hand_over_at_ = now + options_.raft.election_timeout * kHandOverEvery;
-    hand_over();
-  }
+  if (leading_ && lag_.is_behind(now)) requests_.make_way();
   // A node may have thousands of hosted groups.
   if (fixed_ == nullptr || std::exchange(told_behind_, is_behind()) == is_behind()) return;
   if (!is_behind()) return notice("serves clients again", Notice::Level::kInfo);

@@ -46,22 +46,6 @@ void Group::propose(Blob command, Done done) {
   propose(std::move(one));
 }
 
-void Group::propose(std::vector<Proposal> commands) {
-  if (!repairs_.is_running()) return requests_.propose(std::move(commands));
-  std::vector<Proposal> admitted;
-  for (Proposal& proposal : commands) {
-    const BytesView command = proposal.command.view();
-    const bool adds_data =
-        !(options_.frees_space ? options_.frees_space(command) : map_command_frees_space(command));
-    if (adds_data && !repairs_.admit(command.size())) {
-      proposal.done({.how = Ended::kOverloaded});
-    } else {
-      admitted.push_back(std::move(proposal));
-    }
-  }
-  requests_.propose(std::move(admitted));
-}
-
 std::uint64_t Group::reserve_bytes() const {
   const std::uint64_t needed = std::max(snapshot_bytes(), machine_->compaction_bytes());
   if (options_.rewritten_bytes_max == 0) return needed;
@@ -121,7 +105,9 @@ bool Group::receive(NodeId from, PeerMessage&& got) {
   if (got.identity && !*got.identity) identity_.unaware[sender] = leading_;
   if (auto* const message = std::get_if<raft::Message>(&got.message)) {
     log_.note_peer(from, got.disk_full);
+    log_.note_peers_log(from, got.log_waits);
     watch_lag(got.applied);
+    requests_.note_room(sender, got.room);
     if ((log_.is_full() || backlog_exceeds_space()) && !message->entries.empty()) {
       // A machine in memory applies entries that are not durable here, so reads gain from more.
       const std::uint64_t segment = options_.log.segment_bytes;
@@ -263,8 +249,10 @@ void Group::transmit(const raft::Message& message, std::uint64_t life) {
   if (!to) return;
   Bytes bytes = repairs_.fit_to_link(
       message.to, encode(options_.group, message, identity_.origin.identity, life, applied_));
-  world_.transport.send(*to, {name_of(message.kind), message.term.value, message.index.value},
-                        with_disk_full(std::move(bytes), log_.is_full()));
+  world_.transport.send(
+      *to, {name_of(message.kind), message.term.value, message.index.value},
+      with_room(with_disk_full(std::move(bytes), log_.is_full(), log_.waits_for_space()),
+                requests_.report_room()));
 }
 
 void Group::send(const SnapshotChunk& chunk) {

@@ -58,7 +58,7 @@ class Group {
   void propose(Blob command, Done done);
   // The same for several commands at once. They share a write to the log, and a message to each
   // follower.
-  void propose(std::vector<Proposal> commands);
+  void propose(std::vector<Proposal> commands) { requests_.propose(std::move(commands)); }
   // Lets a follower know now up to where the log is committed, not with the next command or
   // heartbeat. Does nothing if this replica does not lead.
   void send_commit_index(ReplicaId follower) { drive(raft::SendHeartbeat{follower}); }
@@ -110,6 +110,8 @@ class Group {
   std::optional<LogIndex> reach_of_full_members() const {
     return requests_.reach_of_full_members();
   }
+  // It leads, and holds writers back for the repair of a follower.
+  bool slows_writers() const { return repairs_.slows_writers(); }
   // It leads, and the members that answer have no quorum with space.
   bool quorum_lacks_space() const { return requests_.quorum_lacks_space(); }
   // Gives up the reserve for a moment, for work that frees space.
@@ -180,9 +182,7 @@ class Group {
   std::uint64_t reserve_bytes() const;
   void shorten_log() { snapshots_.shorten_log(); }
   bool is_shortening() const { return snapshots_.is_shortening(); }
-  void disk_stays_full() {
-    if (!repairs_.has_filled_disk()) requests_.disk_stays_full();
-  }
+  void disk_stays_full() { requests_.disk_stays_full(); }
   // How long the log of several groups may be before this one must not need its oldest segment.
   std::uint64_t shared_log_bytes_max() const;
   // Makes the oldest segment needless for this group, with a snapshot if it must.
@@ -344,7 +344,6 @@ class Group {
   Contacts contacts_;
   Lag lag_;
   bool told_behind_ = false;
-  Instant hand_over_at_;  // A leader that is behind tries it again then.
   Requests requests_{*this, world_, log_};
   Replay replay_{*this, world_, log_};
   Snapshots snapshots_{*this, world_, log_};

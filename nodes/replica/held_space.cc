@@ -16,6 +16,8 @@ namespace {
 
 // File systems allocate blocks, and need some for themselves.
 constexpr std::uint64_t kReleasedAtLeast = 64 << 10;
+// Another program gets what a call leaves of the space that was released for it.
+constexpr std::uint64_t kBlockBytes = 4 << 10;
 
 // Shrinks a file, or the files of a folder, by up to `bytes`. Returns by how much.
 std::uint64_t cut_tree(Yield& yield, Disk& disk, const std::string& path, std::uint64_t bytes) {
@@ -32,13 +34,21 @@ std::uint64_t cut_tree(Yield& yield, Disk& disk, const std::string& path, std::u
   return disk.remove(yield, path) ? *size : 0;
 }
 
+// Takes up to this much of the free space. Does nothing after the folder was removed.
+void hold_more(Yield& yield, Disk& disk, std::uint64_t bytes) {
+  const auto file = open_or_create(yield, disk, HeldSpace::kDirectory + std::string("/free"));
+  const Result<std::uint64_t> size = file ? (*file)->size(yield) : file.error();
+  if (!size) return;
+  static_cast<void>((*file)->allocate(yield, *size + std::min(bytes, disk.free_bytes(yield))));
+}
+
 }  // namespace
 
 template <class Call>
 auto HeldSpace::with_space(Yield& yield, std::uint64_t bytes, const Call& call) {
   auto done = call();
   while (holds_ && !done && done.error().code == Errc::kNoSpace &&
-         cut_tree(yield, disk_, kDirectory, std::max(bytes, kReleasedAtLeast)) != 0) {
+         cut_tree(yield, disk_, kDirectory, std::max(bytes, kBlockBytes)) != 0) {
     done = call();
   }
   return done;
@@ -81,6 +91,7 @@ HeldSpace::HeldSpace(World& world)
 void HeldSpace::resume(Yield& yield) {
   const Result<bool> exists = folder_exists(yield, disk_, kDirectory);
   holds_ = exists && *exists;
+  if (holds_) bytes_max_ = bytes_of_tree(yield, disk_, kDirectory);
 }
 
 Status HeldSpace::take(Yield& yield, const std::vector<std::string>& names,
@@ -89,20 +100,20 @@ Status HeldSpace::take(Yield& yield, const std::vector<std::string>& names,
   holds_ = holds_ || done;
   if (done) done = disk_.sync_directory(yield, "");
   for (const std::string& name : names) {
+    if (done) done = sync_folders(yield, disk_, name);
     if (done) done = rename(yield, name, kDirectory + ("/" + prefix) + name);
     if (!done && done.error().code == Errc::kNoSpace)
       cut_tree(yield, disk_, name, kReleasedAtLeast);
   }
+  bytes_max_ = bytes_of_tree(yield, disk_, kDirectory);
   if (done) done = disk_.sync_directory(yield, kDirectory);
   return done ? disk_.sync_directory(yield, "") : done;
 }
 
 void HeldSpace::take_free(Yield& yield, std::uint64_t bytes) {
   static_cast<void>(disk_.make_directory(yield, kDirectory));
-  const auto file = open_or_create(yield, disk_, kDirectory + std::string("/free"));
   const std::uint64_t free = disk_.free_bytes(yield);
-  bytes = std::min(bytes, free - std::min(free, kReleasedAtLeast));
-  if (file) static_cast<void>((*file)->allocate(yield, bytes));
+  hold_more(yield, disk_, std::min(bytes, free - std::min(free, kReleasedAtLeast)));
 }
 
 Status HeldSpace::release_all(Yield& yield) {
@@ -121,7 +132,13 @@ Status HeldSpace::remove(Yield& yield, std::string_view path) {
   const bool is_reserve = holds_ && path.substr(path.rfind('/') + 1) == log::kReserveName;
   if (is_reserve && disk_.rename(yield, path, kDirectory + ("/" + std::string(log::kReserveName))))
     return disk_.sync_directory(yield, kDirectory);
-  return disk_.remove(yield, path);
+  if (!holds_) return disk_.remove(yield, path);
+  // An engine rewrites its files while it unpacks a snapshot, and needs their space again.
+  const std::uint64_t bytes = bytes_of_tree(yield, disk_, std::string(path));
+  Status removed = disk_.remove(yield, path);
+  const std::uint64_t held = bytes_of_tree(yield, disk_, kDirectory);
+  if (removed && held < bytes_max_) hold_more(yield, disk_, std::min(bytes, bytes_max_ - held));
+  return removed;
 }
 
 Status HeldSpace::rename(Yield& yield, std::string_view from, std::string_view to) {

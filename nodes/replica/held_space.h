@@ -60,6 +60,7 @@ class HeldSpace final : public Disk {
   Disk& disk_;
   World world_;
   bool holds_ = false;
+  std::uint64_t bytes_max_ = 0;  // It has held this much at the start.
 };
 
 }  // namespace plumbline::replica

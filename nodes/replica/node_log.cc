@@ -134,9 +134,8 @@ void NodeLog::wait_for_space(log::SpaceClaim& waiting) {
 }
 
 log::SpaceClaim NodeLog::borrow_reserve() {
-  const bool lends = space().has_space_to_lend();
   want_space();
-  return lends ? keeper_.claim(space().mark()) : log::SpaceClaim();
+  return keeper_.claim(space().mark());
 }
 
 std::optional<log::SpaceClaim> NodeLog::admit(Yield& yield, std::uint64_t bytes) {
@@ -158,6 +157,14 @@ void NodeLog::note_peer(NodeId peer, bool is_full) {
     full_peers_.insert(peer);
   } else {
     full_peers_.erase(peer);
+  }
+}
+
+void NodeLog::note_peers_log(NodeId peer, bool waits) {
+  if (waits) {
+    waiting_peers_.insert(peer);
+  } else {
+    waiting_peers_.erase(peer);
   }
 }
 

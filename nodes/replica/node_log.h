@@ -79,6 +79,9 @@ class NodeLog {
   bool is_peer_full(NodeId peer) const { return full_peers_.contains(peer); }
   bool has_full_peer() const { return !full_peers_.empty(); }
   void note_peer(NodeId peer, bool is_full);
+  // The same for waits_for_space().
+  bool does_peer_wait(NodeId peer) const { return waiting_peers_.contains(peer); }
+  void note_peers_log(NodeId peer, bool waits);
   // It is full, but has enough space for commands that add no data.
   bool has_space_for_deletes() const {
     return space().state() == log::Space::State::kFull && !waits_for_space();
@@ -120,6 +123,7 @@ class NodeLog {
   log::SpaceKeeper keeper_;
   bool told_full_ = false;
   std::set<NodeId> full_peers_;
+  std::set<NodeId> waiting_peers_;
   std::uint64_t backlog_bytes_ = 0;
   std::uint64_t bytes_max_ = 0;
   bool is_disk_slow_ = false;  // by the last flush

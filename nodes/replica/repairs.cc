@@ -138,9 +138,11 @@ class Repairs::Repair {
     return began_with_space_ && is_moving() && owner_->log_.is_full();
   }
   // A store that was full before refuses writes with that reason.
+  bool slows_writers() const {
+    return owner_->log_.is_full() ? has_filled_disk() : pace_ && pace_->slows_writers();
+  }
   bool admit(std::uint64_t bytes) {
-    if (!pace_ || (owner_->log_.is_full() && !has_filled_disk())) return true;
-    return pace_->admit(bytes) && !has_filled_disk();
+    return !slows_writers() || (pace_->admit(bytes) && !has_filled_disk());
   }
 
  private:
@@ -426,6 +428,10 @@ bool Repairs::is_moving() const { return std::ranges::any_of(running_, &Repair::
 
 bool Repairs::has_filled_disk() const {
   return std::ranges::any_of(running_, &Repair::has_filled_disk);
+}
+
+bool Repairs::slows_writers() const {
+  return std::ranges::any_of(running_, &Repair::slows_writers);
 }
 
 bool Repairs::admit(std::uint64_t bytes) {

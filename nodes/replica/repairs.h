@@ -46,6 +46,7 @@ class Repairs {
 
   // Whether the leader may log a client's write of this size now.
   bool admit(std::uint64_t bytes);
+  bool slows_writers() const;
   bool is_running() const { return !running_.empty(); }
   // A follower is receiving its snapshot, or the entries after it.
   bool is_moving() const;

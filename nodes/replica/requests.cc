@@ -94,14 +94,28 @@ bool Requests::disk_stays_behind() {
 void Requests::make_way() {
   const Instant now = world_.clock.now();
   if (core().leading()->transfer.to || now < make_way_again_at_) return;
-  if (!core().others_can_lead(!log_.waits_for_space() && !disk_is_behind())) return;
+  const bool votes = !log_.waits_for_space() && !disk_is_behind();
+  if (!core().others_can_lead(votes) || !can_quorum_store_votes(votes)) return;
   make_way_again_at_ = now + options_.raft.election_timeout * kMakeWayEvery;
   group_.drive(raft::TransferLeadership{});
+}
+
+// Otherwise the group would be left without a leader, and so without reads.
+bool Requests::can_quorum_store_votes(bool with_own_vote) const {
+  const raft::Configuration& members = core().configuration();
+  raft::Voters able;
+  if (with_own_vote) able.push_back(options_.self);
+  for (const raft::Progress& peer : core().leading()->peers) {
+    if (!peer.silent && !log_.does_peer_wait(raft::node_of(members, peer.id)))
+      able.push_back(peer.id);
+  }
+  return raft::is_quorum(members, able);
 }
 
 // Without writes any member may lead. If no quorum has space, another leader would refuse the same
 // writes, and each election would only interrupt reads and deletes.
 void Requests::disk_stays_full() {
+  if (group_.repairs().has_filled_disk()) return;
   if (needs_space_ && !(log_.has_space_for_deletes() && quorum_lacks_space())) make_way();
 }
 
@@ -241,6 +255,10 @@ void Requests::admit(Proposal proposal, std::vector<Proposal>& admitted) {
   }
   // Before anything that only keeps this replica from accepting it: the leader may have space.
   if (group_.core() == nullptr || core().role() != raft::Role::kLeader) return done(not_leader());
+  if (group_.slows_writers() && !frees_space(options_, command.view()) &&
+      !group_.repairs().admit(command.size())) {
+    return done({.how = Ended::kOverloaded});
+  }
   if (log_.is_full() && !(log_.has_space_for_deletes() && frees_space(options_, command.view()))) {
     return done(no_space());
   }

@@ -76,6 +76,8 @@ class Requests {
   // A leader whose disk refuses writes lets another member lead.
   void disk_stays_full();
   void leadership_changed();
+  // Hands leadership over, if another member can lead. REQUIRES: it leads.
+  void make_way();
   // It leads, and can commit only with a follower whose disk is full. New data would use up that
   // follower's reserve, and then the group could commit neither deletes nor changes of members.
   bool needs_full_follower() const;
@@ -106,7 +108,7 @@ class Requests {
   void weigh_waiting(Yield& yield);
   bool disk_is_behind() const;
   bool disk_stays_behind();
-  void make_way();
+  bool can_quorum_store_votes(bool with_own_vote) const;
   bool lacks_quorum_with_space(bool has_space) const;
   Reply no_space();
   Reply refused(raft::Refusal why) const;

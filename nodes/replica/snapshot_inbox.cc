@@ -23,6 +23,9 @@ const trace::Probe kCameUnusable{"replica.snapshot_came_unusable",
                                  trace::Probe::Need::kAfterDamage};
 
 constexpr std::size_t kQueueMax = 16;
+// A machine may keep this much of a snapshot in memory before it writes. Until then the bytes stay
+// claimed, because otherwise the reserve would take their space.
+constexpr std::uint64_t kBufferedMax = 1 << 20;
 
 }  // namespace
 
@@ -197,7 +200,8 @@ Status SnapshotInbox::begin_file(Yield& yield, const SnapshotChunk& chunk, Blob 
 
 // The file takes whole chunks of its own size, and a shorter one at its end.
 Status SnapshotInbox::keep(Yield& yield, BytesView bytes) {
-  claim_.use(bytes.size());
+  const std::uint64_t on_disk = receiver_.received() - std::min(receiver_.received(), kBufferedMax);
+  claim_.use(std::min<std::uint64_t>(bytes.size(), on_disk));
   if (pipe_ != nullptr) return pipe_->write(yield, bytes);
   pending_ += bytes;
   std::size_t done = 0;

@@ -279,11 +279,15 @@ std::uint64_t Engine::kept_buffers() const {
          std::max<std::uint64_t>(parts_->options.flush_bytes, 1);
 }
 
+std::uint64_t Engine::unwritten_bytes() const { return parts_->database()->layers.bytes(); }
+
 std::uint64_t Engine::compaction_bytes() const {
   const std::uint64_t usual = kReservedTables * parts_->options.table_bytes;
-  // A table exceeds its usual size by its last record, and a new one by its last commit.
-  return std::min(bytes(),
-                  std::max(usual, 2 * parts_->database()->compactor->largest_table_bytes()));
+  const Compactor& compactor = *parts_->database()->compactor;
+  // A table exceeds its usual size by its last record, and a new one by its last commit. Each new
+  // table also costs two manifests.
+  return std::min(bytes(), std::max(usual, 2 * compactor.largest_table_bytes())) +
+         2 * kReservedTables * compactor.long_key_bytes();
 }
 
 std::vector<Engine::Table> Engine::tables() const {

@@ -146,6 +146,8 @@ class Engine final : public Reader {
   std::uint64_t bytes() const;
   // The memory that only snapshots keep, in units of EngineOptions::flush_bytes.
   std::uint64_t kept_buffers() const;
+  // The part of bytes() that waits in memory, without compression.
+  std::uint64_t unwritten_bytes() const;
   // With this much free space, compactions can always go on. They take smaller steps when space is
   // short (compactor.h), so it does not grow with the data beyond a few tables.
   std::uint64_t compaction_bytes() const;

@@ -128,6 +128,10 @@ Result<bool> take_back(Yield& yield, Disk& disk) {
   return !newest.empty();
 }
 
+Status sync_folders(Yield& yield, Disk& disk, const std::string& path) {
+  return sync_tree(yield, disk, path, Contents::kKeep);
+}
+
 Status empty_folder(Yield& yield, Disk& disk, const std::string& path) {
   return sync_tree(yield, disk, path, Contents::kRemove);
 }

@@ -26,6 +26,10 @@ Status copy_aside(Yield& yield, Disk& disk, const std::string& folder,
 // that was set aside. Returns whether there was any. What is replaced gets the prefix "replaced-".
 Result<bool> take_back(Yield& yield, Disk& disk);
 
+// Syncs the names in a folder and in all folders below it, so that it can be renamed. Does nothing
+// for a file.
+Status sync_folders(Yield& yield, Disk& disk, const std::string& path);
+
 // Durably removes all that is in a folder. Does nothing for a file.
 Status empty_folder(Yield& yield, Disk& disk, const std::string& path);
 

@@ -115,7 +115,7 @@ std::optional<std::string> why_down(const Store& store, const Cluster& cluster) 
 }
 
 // What the table has no column for.
-std::string remarks(const Cluster& cluster) {
+std::string remarks(const Cluster& cluster, const Vitals& vitals) {
   std::string text;
   for (const Member& member : cluster.members) {
     if (!member.status) continue;
@@ -127,11 +127,10 @@ std::string remarks(const Cluster& cluster) {
       text += node + " cannot catch up: the leader's snapshot needs " + size_text(wanted) +
               " of free space; delete keys, or give it a larger volume\n";
     } else if (member.status->disk_full()) {
-      text +=
-          node +
-          (member.lag.value_or(0) == 0
-               ? " has a full disk; delete keys, or give it a larger one\n"
-               : " has a full disk and lags; give it more space before you stop another node\n");
+      text += vitals.advice_for_full(member.node.value, member.status->store());
+      if (member.lag.value_or(0) != 0)
+        text +=
+            node + " has a full disk and lags; give it more space before you stop another node\n";
     }
     if (const std::uint32_t begun = member.status->snapshots_begun(); begun > 1) {
       text += node + " has not caught up, and its repair has begun again with snapshot " +
@@ -205,7 +204,7 @@ Report group_status(const Store& store) {
   }
   report.text = table(rows) + vitals.remarks();
   const auto disorder = show_diagnosis(diagnosis::diagnose(store.reports), report);
-  report.text += remarks(cluster);
+  report.text += remarks(cluster, vitals);
   if (!cluster.leader && !has_follower(store.servers)) report.text += "there is no leader\n";
   report.fields["leader"] = cluster.leader.value;
   report.fields["members"] = std::move(members);

@@ -60,6 +60,7 @@ class Meters : private Disk, private Transport {
     std::uint64_t disk_bytes = 0;
     std::uint64_t free_disk_bytes = 0;
     std::optional<std::uint64_t> certificate_seconds_left = {};  // the least
+    bool lacks_inodes = false;
   };
   Usage usage() const;
 

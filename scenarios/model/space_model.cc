@@ -87,7 +87,7 @@ class SpaceState final : public ValueState {
   void flush() {
     if (free() < unflushed()) {
       if (unflushed() == kUnflushedMax) wait_for_space();
-      return space_.note_failure(now_);
+      return space_.note_failure();
     }
     end_wait();
     values_ = values_ + std::exchange(puts_, 0) - deletes_;
@@ -121,6 +121,11 @@ class SpaceState final : public ValueState {
     if (is_mixed || ++lag_ > kLagMax || transfer_ != 0) needs_snapshot_ = true;
     if (needs_snapshot_) lag_ = 0;
   }
+  // Clients go on writing, and a node that stores nothing comes to need a snapshot.
+  void fall_out_of_log() {
+    needs_snapshot_ = true;
+    lag_ = 0;
+  }
   void follow() {
     if (lag_ > 0 && append(data_ > own_data())) --lag_;
   }
@@ -153,7 +158,7 @@ class SpaceState final : public ValueState {
       end_transfer();
     } else if (free() == 0) {
       end_transfer();
-      space_.note_failure(now_);
+      space_.note_failure();
     } else {
       ++incoming_;
       space_.use(transfer_, 1);
@@ -166,7 +171,8 @@ class SpaceState final : public ValueState {
     check();
   }
   bool may_give_up() const {
-    return has_peers_ && space_.stuck_on(now_) != 0 && space_.room_without(own(), free()) >= data_;
+    return space_.wanted_bytes(now_) != 0 && needs_snapshot_ &&
+           space_.room_without(own(), free()) >= data_;
   }
   void give_up() {
     values_ = erased_ = puts_ = deletes_ = lag_ = 0;
@@ -233,6 +239,7 @@ class SpaceState final : public ValueState {
       if (unflushed() > 0) flush();
       compact();
       follow();
+      if (has_peers_ && round == kRoundsMax / 2) fall_out_of_log();
       if (needs_snapshot_ && transfer_ == 0) offer_snapshot();
       if (transfer_ != 0) unpack();
       if (may_give_up()) give_up();

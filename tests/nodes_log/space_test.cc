@@ -30,7 +30,7 @@ class SpaceOfNode : public testing::Test {
 
 TEST_F(SpaceOfNode, FailureReleasesTheReserveUntilTheMarkIsFreeAgain) {
   EXPECT_EQ(space_.held(), 100U);
-  space_.note_failure(now_);
+  space_.note_failure();
   EXPECT_TRUE(measure(50).releases);
   EXPECT_FALSE(space_.is_due(now_, 0, false));
   EXPECT_FALSE(measure(24).offers_segment);
@@ -52,7 +52,7 @@ TEST_F(SpaceOfNode, NewStateIsMeasuredBeforeTheNextSegment) {
 TEST_F(SpaceOfNode, FailureWhileTheReserveIsTakenReleasesItAgain) {
   space_.note_log_failure(now_);
   EXPECT_EQ(space_.measure(facts(100)).take, 100U);
-  space_.note_failure(now_);
+  space_.note_failure();
   space_.note_taken();
   EXPECT_TRUE(measure(0).releases);
 }
@@ -84,16 +84,14 @@ TEST_F(SpaceOfNode, SmallSnapshotLeavesTheNodeWritable) {
 TEST_F(SpaceOfNode, NodeIsStuckWhileALeaderRepeatsASnapshotThatDoesNotFit) {
   EXPECT_FALSE(space_.admit(facts(50), 141));
   EXPECT_EQ(space_.wanted_bytes(now_), 151U);
-  const Space::ClaimId stuck = space_.stuck_on(now_);
-  EXPECT_NE(stuck, 0U);
   for (int i = 0; i < 10; ++i) {
     now_ = now_ + seconds(1);
     EXPECT_EQ(measure(150).take, 0U);
     EXPECT_FALSE(space_.admit(facts(150), 141));
   }
-  EXPECT_EQ(space_.stuck_on(now_), stuck);
+  EXPECT_EQ(space_.wanted_bytes(now_), 151U);
   now_ = now_ + Space::kFailureCountsFor;
-  EXPECT_EQ(space_.stuck_on(now_), 0U);
+  EXPECT_EQ(space_.wanted_bytes(now_), 0U);
   EXPECT_EQ(measure(150).take, 100U);
 }
 
@@ -104,13 +102,6 @@ TEST_F(SpaceOfNode, ReserveFitsBesideTheWorkOnlyWithTwiceTheMarkAndAllClaims) {
   space_.claim(30);
   EXPECT_FALSE(space_.fits_reserve_beside_work(229));
   EXPECT_TRUE(space_.fits_reserve_beside_work(UINT64_MAX));
-}
-
-TEST_F(SpaceOfNode, WorkThatOnlyWaitsForALongSnapshotIsNotStuck) {
-  const Space::ClaimId waiting = space_.wait();
-  space_.note_log_failure(now_);
-  EXPECT_EQ(space_.stuck_on(now_), waiting);
-  EXPECT_EQ(space_.stuck_on(now_ + Space::kFailureCountsFor), 0U);
 }
 
 }  // namespace

@@ -35,10 +35,11 @@ void propose_in_this_term(Yield& yield, World& world, replica::Group& group, con
   for (const Term term = group.core()->term(); group.core()->term() == term;) {
     fiber::Event ended;
     bool overloaded = false;
-    group.propose(command, [&](const replica::Reply& reply) {
+    const auto done = [&](const replica::Reply& reply) {
       overloaded = reply.how == replica::Ended::kOverloaded;
       ended.set();
-    });
+    };
+    group.requests().propose_weighed({command, done});
     ended.wait(yield);
     if (!overloaded) return;
     const replica::Reply next =
@@ -109,10 +110,19 @@ void LeaseKeeper::revoke_expired(Yield& yield) {
       world_.tasks.sleep_until(yield, world_.clock.now());  // others have their turn
       continue;
     }
+    expiries_.keep_fitting(yield, revocation->leases);
+    // Meanwhile the term may have ended, or a lease.
+    if (!knows_all_deadlines()) revocation->leases.clear();
+    std::erase_if(revocation->leases, [&](LeaseId lease) {
+      const auto standing = live_.leases.look_up(world_.clock.now(), revocation->term, lease);
+      return standing.kind != lease::Standing::Kind::kEnding;
+    });
     std::erase_if(revocation->leases, [this](LeaseId lease) { return may_be_replaced(lease); });
-    world_.trace.reached(kLeasesExpire);
-    // The executor would forward the command to a new leader, which may have renewed the leases.
-    propose_in_this_term(yield, world_, group_, Blob(revoke_command(revocation->leases)));
+    if (!revocation->leases.empty()) {
+      world_.trace.reached(kLeasesExpire);
+      // The executor would forward the command to a new leader, which may have renewed the leases.
+      propose_in_this_term(yield, world_, group_, Blob(revoke_command(revocation->leases)));
+    }
     live_.leases.revocation_ended(world_.clock.now());
   }
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "nodes/etcd/executor.h"
+#include "nodes/etcd/lease/expiries.h"
 #include "nodes/etcd/lease/unapplied.h"
 #include "nodes/etcd/state/live_state.h"
 #include "nodes/replica/group.h"
@@ -49,6 +50,7 @@ class LeaseKeeper {
   const Duration checkpoint_interval_;
   service::DeadlineClock deadlines_{world_.clock, group_, service::DeadlineClock::Needs::kAnswer};
   Unapplied unapplied_;
+  Expiries expiries_{world_, group_};
   std::multiset<Instant> waiting_since_;  // of the calls of ask()
 };
 

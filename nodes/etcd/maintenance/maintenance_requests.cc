@@ -5,13 +5,12 @@
 #include "network/etcd/admin.pb.h"
 #include "network/etcd/forward.pb.h"
 #include "nodes/etcd/auth/account_records.h"
+#include "nodes/etcd/maintenance/sweep_step.h"
 #include "nodes/etcd/state/machine.h"
 
 namespace plumbline::etcd {
 namespace {
 
-// Other commands wait while a sweep is applied.
-constexpr std::uint64_t kSweptChangesMax = 256;
 // Each keeps old records on the disk until it is hashed.
 constexpr std::size_t kFrozenStatesMax = 8;
 
@@ -51,8 +50,6 @@ Review review_maintenance_request(const Request& request) {
   return {.refusal = http2::malformed_request()};
 }
 
-Bytes sweep_command(mvcc::Position from) { return encode({Method::kSweep, encode_sweep(from)}); }
-
 std::optional<mvcc::Position> rest_of_sweep(const machine::Answer& answer) {
   forward::Sweep rest;
   if (!rest.ParseFromString(answer.value.value_or(Bytes())) || rest.done()) return std::nullopt;
@@ -83,10 +80,9 @@ Result<machine::Answer> Machine::maintain(Yield& yield, LogIndex index, const Re
     const auto alarm = *message_in<etcdserverpb::AlarmRequest>(request);
     response = alarms_.apply(alarm, backend()).SerializeAsString();
   } else if (request.method == Method::kSweep) {
-    const auto sweep = *message_in<forward::Sweep>(request);
-    const mvcc::Position from{Revision(sweep.revision()), sweep.sub()};
+    const SweepStep step = decode_sweep_step(request.message);
     done = change(yield, [&](mvcc::Store& store) {
-      response = encode_sweep(store.sweep(from, kSweptChangesMax));
+      response = encode_sweep(store.sweep(step.from, step.changes_max));
     });
   } else if (request.method == Method::kRestored) {
     done = begin_restored(yield, request);

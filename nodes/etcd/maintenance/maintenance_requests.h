@@ -17,7 +17,6 @@ namespace plumbline::etcd {
 bool is_about_maintenance(Method method);
 Review review_maintenance_request(const Request& request);
 
-Bytes sweep_command(mvcc::Position from);
 // Where the next sweep begins. Nothing: all is removed.
 std::optional<mvcc::Position> rest_of_sweep(const machine::Answer& answer);
 

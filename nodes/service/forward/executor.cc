@@ -426,8 +426,9 @@ replica::NodeAddresses Executor::own_addresses() const {
 }
 
 std::shared_ptr<http2::Client> Executor::client_of(ReplicaId member) {
+  // A member that waits for its first snapshot has no configuration, but hears from its leader.
   const NodeId node =
-      group_.core() == nullptr ? NodeId() : raft::node_of(group_.core()->configuration(), member);
+      group_.core() == nullptr ? NodeId() : group_.node_of(member).value_or(NodeId());
   std::optional<Address> address = node ? route_to(world_.streams, node) : std::nullopt;
   if (!address) address = options_.address_of(member);
   if (!address) return nullptr;

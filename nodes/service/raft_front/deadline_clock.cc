@@ -28,7 +28,7 @@ bool DeadlineClock::takes_writes(Instant now) {
   const bool waits = group_.core() != nullptr && group_.core()->last_index() > applied;
   const bool is_stalled = now > advanced_at_ + kLogStalledAfter;
   if (std::exchange(applied_, applied) != applied || !waits) advanced_at_ = now;
-  return !is_stalled && !group_.lacks_space();
+  return !is_stalled && !group_.lacks_space() && !group_.slows_writers();
 }
 
 }  // namespace plumbline::service

@@ -16,7 +16,7 @@ class DeadlineClock {
   // What a client needs for a renewal.
   enum class Needs : std::uint8_t {
     kAnswer,  // The node neither waits for the members of a new cluster nor has found a rival.
-    kWrite,   // In addition, a quorum has space, and the log advances.
+    kWrite,   // In addition, a quorum has space, the log advances, and no repair slows it.
   };
 
   // REQUIRES: both outlive this.

@@ -45,7 +45,7 @@ Names scenario_files() {
     const std::string file = entry.path().lexically_relative(kSuites).string();
     if (file.ends_with(".json") && !file.starts_with("control/") && !file.starts_with("real/") &&
         !file.starts_with("procedures/") && !file.starts_with("full-disks/") &&
-        !file.starts_with("waits/"))
+        !file.starts_with("waits/") && !file.starts_with("repairs/"))
       files.insert(file);
   }
   return files;

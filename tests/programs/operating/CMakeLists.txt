@@ -8,6 +8,7 @@ endforeach()
 plumbline_script(default_start PROGRAMS CASES Map Mvcc Etcd Controller Partitions Ring Flags)
 plumbline_script(equal_volumes PROGRAMS CASES Short Long)
 plumbline_script(emptying PROGRAMS CASES Short Long)
+plumbline_script(repairs PROGRAMS CASES CatchingUp Follower Partitions Long)
 plumbline_script(slips PROGRAMS $<TARGET_FILE:clock_ahead>)
 plumbline_script(new_identity PROGRAMS $<TARGET_FILE:clock_ahead>
   CASES Map Mvcc Controller Partitions EtcdFlags)

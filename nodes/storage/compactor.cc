@@ -20,6 +20,8 @@ namespace {
 constexpr std::uint64_t kWrittenMeanwhile = 4;
 constexpr std::uint64_t kCopiesInLargeCommit = 4;
 constexpr std::size_t kUsualKeyBytesMax = 256;
+constexpr std::uint64_t kManifestsOfStep = 3;
+constexpr std::uint64_t kTablesPerManifest = 64;  // by their sizes
 // A small database gets small tables, down to this part of the usual size. A step then needs only
 // a part of its reserve.
 constexpr std::uint64_t kTablesMin = 16;
@@ -101,6 +103,7 @@ rocksdb::Status Compactor::adapt() {
   const std::uint64_t copies = database_->has_part ? kCopiesInLargeCommit : (is_tight_ ? 2 : 1);
   const bool is_tight =
       free_bytes() < copies * table_bytes() + kWrittenMeanwhile * database_->options.flush_bytes;
+  if (!is_tight) long_key_bytes_ = 0;  // only the planning of a step would lower it
   if (is_tight == is_tight_) return {};
   rocksdb::DB& rocks = *database_->rocks;
   const KeepTables removes_old_manifest(rocks);
@@ -195,6 +198,8 @@ rocksdb::Status Compactor::run(const CompactionStep& step) {
   options.compression = rocksdb::kDisableCompressionOption;  // that of the database
   options.output_file_size_limit =
       std::clamp(table_bytes() / kTablesMin, usual / kSmallestTablesPerUsual, usual);
+  // With very long keys, small tables would cost more in the manifest than they save.
+  if (long_key_bytes_ > table_bytes() / kTablesPerManifest) options.output_file_size_limit = usual;
   cuts_->set(step.cuts);
   rocksdb::Status done = database_->rocks->CompactFiles(options, step.inputs, step.level);
   cuts_->set({});
@@ -241,7 +246,9 @@ std::uint64_t Compactor::free_bytes() const {
 
 CompactionLimits Compactor::limits() const {
   const EngineOptions& options = database_->options;
-  return {.budget = std::min(free_bytes() / 2, options.rewritten_bytes_max()),
+  std::uint64_t free = free_bytes();
+  free -= std::min(free, kManifestsOfStep * long_key_bytes_);
+  return {.budget = std::min(free / 2, options.rewritten_bytes_max()),
           .first_level_bytes = options.rewritten_bytes_max() / 2};
 }
 

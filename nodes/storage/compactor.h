@@ -35,6 +35,7 @@ class Compactor : public std::enable_shared_from_this<Compactor> {
   // The smallest step needs at most twice this. It is known only on a tight disk.
   std::uint64_t largest_table_bytes() const { return largest_table_bytes_; }
   // What very long keys add to each manifest, which has the first and the last key of each table.
+  // It is known only on a tight disk.
   std::uint64_t long_key_bytes() const { return long_key_bytes_; }
   // Runs the steps that are due and fit, in background jobs.
   void begin();

@@ -285,9 +285,9 @@ std::uint64_t Engine::compaction_bytes() const {
   const std::uint64_t usual = kReservedTables * parts_->options.table_bytes;
   const Compactor& compactor = *parts_->database()->compactor;
   // A table exceeds its usual size by its last record, and a new one by its last commit. Each new
-  // table also costs two manifests.
+  // table also costs two manifests, and a checkpoint a third.
   return std::min(bytes(), std::max(usual, 2 * compactor.largest_table_bytes())) +
-         2 * kReservedTables * compactor.long_key_bytes();
+         3 * kReservedTables * compactor.long_key_bytes();
 }
 
 std::vector<Engine::Table> Engine::tables() const {

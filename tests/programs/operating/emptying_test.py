@@ -262,8 +262,8 @@ class Long(Case):
 
     def test_the_history_of_very_long_keys_is_compacted(self):
         with SmallStore("mvcc") as store:
-            mvcc = Mvcc(store.begin_on_volumes(400))
-            keys = [random_key(1_000_000) for _ in range(5)]
+            mvcc = Mvcc(store.begin_on_volumes(300))
+            keys = [random_key(100_000) for _ in range(5)]
             while not store.is_full(1):
                 mvcc.attempt("KV/Put", ETCD.PutRequest(key=random.choice(keys), value=b"v"))
             self.empty_by_advice(mvcc)

@@ -219,8 +219,10 @@ void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView byt
   std::optional<std::string> why = options_.refusal ? options_.refusal() : std::nullopt;
   if (!why && options_.hold && !is_about_members(request)) why = options_.hold();
   if (why) return client->reply(to_wire(request.id(), {.how = Ended::kNotLeader, .detail = *why}));
-  // This member has no part in what it passes on to the leader.
-  if (request.forward_to() == 0 && !is_about_members(request)) why = group->why_behind();
+  // Only these wait for this member's own state. The leader answers the others.
+  const bool needs_own_state = request.has_get() || (options_.authorize && !group->has_replayed());
+  if (request.forward_to() == 0 && !is_about_members(request) && needs_own_state)
+    why = group->why_behind();
   if (why) {
     return client->reply(to_wire(
         request.id(), {.how = Ended::kNotLeader, .leader = group->leader_node(), .detail = *why}));

@@ -129,8 +129,9 @@ std::string remarks(const Cluster& cluster, const Vitals& vitals) {
     } else if (member.status->disk_full()) {
       text += vitals.advice_for_full(member.node.value, member.status->store());
       if (member.lag.value_or(0) != 0)
-        text +=
-            node + " has a full disk and lags; give it more space before you stop another node\n";
+        text += node +
+                " has a full disk and lags; before you stop another node, give it more space, or "
+                "delete keys and start it on an empty directory\n";
     }
     if (const std::uint32_t begun = member.status->snapshots_begun(); begun > 1) {
       text += node + " has not caught up, and its repair has begun again with snapshot " +

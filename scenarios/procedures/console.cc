@@ -66,6 +66,27 @@ Overview Console::status() {
   return overview;
 }
 
+void Console::rebuild_full_laggard() {
+  if (site.kind.is_ring()) return;
+  std::vector<Machine*> full;
+  bool lags = false;
+  for (Machine* const one : site.in_service()) {
+    const std::optional<wire::Status> status = ask_status(*one);
+    if (status && !status->disk_full()) continue;
+    full.push_back(one);
+    // One that needs a snapshot must rebuild itself.
+    lags = status && status->is_behind() && status->space_wanted() == 0;
+  }
+  if (full.size() != 1 || !lags) return full_laggard_.reset();
+  Machine& machine = *full.front();
+  if (!full_laggard_ || full_laggard_->first != machine.id) full_laggard_ = {machine.id, now()};
+  if (now() < full_laggard_->second + seconds(8)) return;
+  site.tell(machine, "has a full disk and lags, and starts on an empty directory");
+  site.empty(machine);
+  site.start(machine);
+  full_laggard_.reset();
+}
+
 void Console::add_partitions(Overview& overview) {
   const auto copies = std::min<std::ptrdiff_t>(std::ssize(overview.members), 3);
   partition::Client store(world_, {.servers = {overview.best->clients}});

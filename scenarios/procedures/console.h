@@ -38,6 +38,10 @@ class Console {
   // For the actions kRefill, kRestoreRecord, kPromote and kReset.
   void send(const Advice& advice);
 
+  // A member that has used up its reserve cannot store deletes, and keeps its copy. If calls have
+  // found it so for some time, and it alone is full, it is started on an empty directory.
+  void rebuild_full_laggard();
+
   // Whether the store of these machines takes a write within some seconds.
   bool serves();
   // The same for a second cluster, whose keys the judge does not know.
@@ -65,6 +69,7 @@ class Console {
   Yield& yield_;
   World& world_;
   const std::uint32_t client_;
+  std::optional<std::pair<NodeId, TrueTime>> full_laggard_;  // and since when
 };
 
 }  // namespace plumbline::procedures

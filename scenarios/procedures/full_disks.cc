@@ -114,6 +114,7 @@ class FullDisks {
     }
     for (const Machine* const one : site_.in_service())
       expect(one->clients.host + " is not ready", [&] {
+        console_.rebuild_full_laggard();
         return succeeds(call(*one), {"GET", "/readyz", "include=disk_space"});
       });
     expect("it takes no write", [this] { return write(next_ballast()); });
@@ -288,6 +289,7 @@ class FullDisks {
     std::vector<Machine*> left = site_.in_service();
     for (const Machine* const one : site_.in_service())
       expect(one->clients.host + " cannot defragment", [&] {
+        console_.rebuild_full_laggard();
         std::erase_if(left, [&](const Machine* any) { return compact_and_defragment(call(*any)); });
         return std::ranges::count(left, one) == 0;
       });

@@ -221,7 +221,10 @@ class SlowClients {
     for (const Machine* const one : site_.in_service()) {
       if (std::string_view(site_.kind.name) == "mvcc")
         expect(one->clients.host + " cannot defragment", [&] { return drop_history(call(*one)); });
-      expect(one->clients.host + " stays full", [&] { return has_disk_space(call(*one)); });
+      expect(one->clients.host + " stays full", [&] {
+        console_.rebuild_full_laggard();
+        return has_disk_space(call(*one));
+      });
     }
     // The space of the deleted keys is free again.
     for (std::uint64_t left = std::exchange(written_, 0) / 4; left > 0; --left, ++written_)

@@ -13,7 +13,7 @@ set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   operating_full_volume partition_small_volumes # operating_full_store, suite_full-disks
   operating_healing # operating_bootstrap, suite_mistakes
   "operating_(one_store|strangers)_(Controller|Partitions)" # the same tests of the other stores
-  "operating_(default_start|new_cluster)_(Controller|Partitions)" # the same
+  "operating_(default_start|new_cluster|new_identity)_(Controller|Partitions)" # the same
   operating_recipes_JoinTo # operating_recipes_Grown
   packaging_recipes # packaging_nights
   plumbctl_silence_Named # the other cases of plumbctl_silence

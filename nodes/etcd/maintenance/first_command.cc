@@ -14,7 +14,7 @@ Blob first_command(World& world, Revision first, const Bytes& signing_key) {
   restored.set_revision(first.value);
   // Terms may fall, and clients such as Patroni refuse a term that falls under one cluster id.
   const auto now = static_cast<std::uint64_t>(world.clock.wall().ns);
-  restored.set_cluster_id(world.random.bits(Key("etcd.cluster_id").with(now)) | 1);
+  restored.set_cluster_id(world.random.bits(Key("etcd.cluster_id").with(now).counted()) | 1);
   restored.set_signing_key(signing_key);
   return Blob(encode({Method::kRestored, restored.SerializeAsString()}));
 }

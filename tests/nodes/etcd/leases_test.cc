@@ -166,7 +166,7 @@ TEST_F(EtcdStreams, LongLeaseKeepsItsRemainingTimeUntilItIsRenewed) {
 TEST_F(EtcdStreams, KeepAlivesDoNotWaitForApplying) {
   cluster_.run_client([&](Yield& yield, World& world) {
     Client client(yield, world, address(cluster_.followers().front()));
-    const std::int64_t held = client.grant(3);
+    const std::int64_t held = client.grant(2);
     pb::LeaseRevokeRequest revoke;
     revoke.set_id(client.grant(30));
     // The leader applies only entries that are on its own disk.
@@ -177,16 +177,18 @@ TEST_F(EtcdStreams, KeepAlivesDoNotWaitForApplying) {
     const replica::Replica& leader = cluster_.replica(leader_);
     Renewals stream(yield, client);
     stream.send(revoke.id());
-    while (!revoking.over()) {
+    // For longer than the TTL. A leader that lags still longer makes way.
+    const Instant end = world.clock.now() + replica::Lag::kBehindAfter - milliseconds(300);
+    while (world.clock.now() < end) {
       ASSERT_LT(leader.applied(), leader.core()->commit());
       stream.send(held);
-      ASSERT_EQ(stream.next(), Renewals::Renewed(held, 3));
+      ASSERT_EQ(stream.next(), Renewals::Renewed(held, 2));
     }
-    EXPECT_EQ(revoking.wait_for_status(yield).message, "etcdserver: request timed out");
+    EXPECT_FALSE(revoking.over());
     cluster_.simulation.set_disk_faults(leader_, {});
     for (stream.send(held);; stream.send(held)) {
       const auto [lease, ttl] = stream.next();
-      ASSERT_EQ(ttl, lease == held ? 3 : 0);
+      ASSERT_EQ(ttl, lease == held ? 2 : 0);
       if (lease != held) break;
     }
   });

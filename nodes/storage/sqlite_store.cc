@@ -196,17 +196,25 @@ Status SqliteStore::read(Yield& yield, const std::function<void(Sqlite&)>& view)
 
 Status SqliteStore::checkpoint(Yield& yield) {
   Status done;
-  run_alone(yield, [&] { done = database_->checkpoint(); });
+  std::uint64_t log_file_pages = log_file_pages_;
+  run_alone(yield, [&] {
+    done = database_->checkpoint();
+    log_file_pages = pages_of_log_file(world_.disk, database_->path());
+  });
+  log_file_pages_ = log_file_pages;
   return done;
 }
 
 Result<std::shared_ptr<machine::Capture>> SqliteStore::capture(Yield& yield) {
   Result<std::shared_ptr<const PageFile::Image>> image = Errc::kCrashed;
+  std::uint64_t log_file_pages = log_file_pages_;
   run_alone(yield, [&] {
     Status done = take_over();
     if (done) done = database_->checkpoint();
     image = done ? database_->pages().make_image() : done.error();
+    log_file_pages = pages_of_log_file(world_.disk, database_->path());
   });
+  log_file_pages_ = log_file_pages;
   if (!image) return image.error();
   return std::shared_ptr<machine::Capture>(std::make_shared<Captured>(shared_from_this(), *image));
 }

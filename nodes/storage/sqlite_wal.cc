@@ -305,7 +305,13 @@ Status WalFile::truncate(std::uint64_t /*size*/) {
   if (*bytes < kWalHeaderBytes) return note_synced(0);
   Status erased = OverflowingFile::write(0, with_own_mark(Bytes(kWalHeaderBytes, '\0')));
   if (erased) erased = OverflowingFile::sync();
-  return erased ? note_synced(0) : erased;
+  if (erased) erased = note_synced(0);
+  // On a volume that is short of space, the file keeps what it needs to rewrite the whole database.
+  const std::uint64_t kept = kWalHeaderBytes + committed_pages_ * kFrameBytes;
+  if (!erased || committed_pages_ == 0 || *bytes <= kept ||
+      disk_.free_bytes(Yield::never()) >= *bytes)
+    return erased;
+  return OverflowingFile::truncate(kept);
 }
 
 }  // namespace plumbline::storage

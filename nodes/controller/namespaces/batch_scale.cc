@@ -39,7 +39,7 @@ Result<machine::Weight> Machine::weigh(Yield& yield, BytesView bytes, std::uint6
   const Command command = *decode_command(bytes);
   const storage::SqliteStore& store = tables_->store();
   const auto [pages, log_pages] = store.sizes();
-  // The file of SQLite's log never shrinks, and a checkpoint empties it when space is short.
+  // The file of SQLite's log keeps its space, and a checkpoint empties it when space is short.
   const bool is_emptied = room < 2 * log_pages * storage::kSqlitePageBytes;
   const std::uint64_t unused =
       store.log_file_pages() - std::min(store.log_file_pages(), is_emptied ? 0 : log_pages);

@@ -94,8 +94,10 @@ Status WriteBehind::enqueue(Yield& yield, const Batch& batch) {
     next += weight_of(batch.commands[i].view(), batch.executed[i].command);
   if (weight_ != 0 && next >= kWeightThatFits && std::bit_width(next) != std::bit_width(weight_) &&
       world_.disk.free_bytes(yield) / kSpacePerWeight < next) {
-    if (Status flushed = flush(yield); !flushed) return flushed;
-    if (Status copied = shorten_log(yield); !copied) return copied;
+    Status done = flush(yield);
+    if (done) done = shorten_log(yield);
+    // If another program has taken the space, reads must not wait for this batch.
+    if (!done && !lacks_space()) return done;
   }
   for (std::size_t i = 0; i < batch.commands.size(); ++i) {
     const Batch::Executed& executed = batch.executed[i];
@@ -262,7 +264,7 @@ Result<std::shared_ptr<machine::Capture>> WriteBehind::capture(Yield& yield) {
 }
 
 // A checkpoint adds each page of the log to the database, or keeps its old bytes for the capture
-// before. The log itself needs as much. Neither file ever shrinks, so the space that the log has
+// before. The log itself needs as much. Both files keep that space, so the space that the log has
 // counts as free, like the free pages of the database. Otherwise no delete would end a lack of
 // space.
 std::uint64_t WriteBehind::capture_bytes() const {

@@ -66,7 +66,7 @@ void SnapshotSender::acknowledged(const SnapshotAck& ack, Instant now) {
     progress_at_ = now;
   } else if (ack.received == bytes_) {
     progress_at_ = now;  // it has everything, and is making it durable
-  } else if (ack.received == acknowledged_ && ack.received == repeated_to_) {
+  } else if (ack.received == acknowledged_ && ack.received <= repeated_to_) {
     // Chunks that were repeated needlessly get this answer. Going back for it would repeat the next
     // window too, and so all that follow (RFC 6582 has the same rule for TCP).
   } else if (!went_back_ && ++standing_still_ >= kStandingStillMax) {

@@ -19,7 +19,9 @@ std::uint64_t bytes_of_tree(Yield& yield, Disk& disk, const std::string& path) {
   }
   const auto file = disk.open(yield, path, OpenMode::kRead);
   const Result<std::uint64_t> size = file ? (*file)->size(yield) : file.error();
-  return size ? *size : 0;
+  // A volume gives out whole blocks, which matters if it has many small files.
+  constexpr std::uint64_t kBlockBytes = 4096;
+  return size ? (*size + kBlockBytes - 1) / kBlockBytes * kBlockBytes : 0;
 }
 
 }  // namespace plumbline

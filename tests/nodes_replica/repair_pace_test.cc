@@ -50,7 +50,8 @@ struct PacedRepair {
       snapshot -= of_snapshot;
       lag -= std::min(lag, link / kStepsInSecond - of_snapshot);
       ++steps;
-      EXPECT_GT(facts().free, 0U);
+      // During a stall, the disk may fill until the transfer counts as stopped.
+      EXPECT_TRUE(facts().free > 0 || link == 0);
       if (const Verdict verdict = pace.observe(facts()); verdict != Verdict::kKeep) return verdict;
     }
     return Verdict::kKeep;
@@ -84,7 +85,7 @@ TEST(RepairPace, ATransferThatStallsLetsTheWritersGoOn) {
   repair.link = 0;
   ASSERT_EQ(repair.run(1), Verdict::kKeep);
   EXPECT_FALSE(repair.pace.slows_writers());
-  EXPECT_EQ(repair.run(30), Verdict::kNoSpace);
+  EXPECT_EQ(repair.run(9), Verdict::kNoSpace);
 }
 
 TEST(RepairPace, ABacklogEndsWhenAnotherSnapshotIsShorter) {

@@ -6,7 +6,8 @@ set(cold_targets
   plumbline plumbd plumbctl plumbline_reports checker_explain checker_verdict
   scenarios_cli scenarios_explore scenarios_nemesis scenarios_run scenarios_spec scenarios_system
   scenarios_testbed scenarios_map scenarios_mvcc scenarios_controller scenarios_ring
-  scenarios_mvcc_referee scenarios_partition scenarios_procedures scenarios_programs scenarios_repairs
+  scenarios_mvcc_referee scenarios_partition scenarios_procedures scenarios_programs
+  scenarios_repairs
   reports_story real_browse nodes_diagnosis nodes_startup
   nodes_controller_survey nodes_etcd_survey nodes_map_survey nodes_partition_survey
   real_command_line real_console real_harness real_process nodes_discovery nodes_salvage

@@ -229,7 +229,7 @@ constexpr FaultShape kShapes[] = {
      "A node loses power, or is killed, just before a change or a sync of a file. Only the "
      "simulator makes it.",
      kNotSimulated | kTakesDown},
-    {kNarrowLink, "narrow-link", kNet, Targets::kSeat, kSpan, 1'000, 1'000 * kMillion,
+    {kNarrowLink, "narrow-link", kNet, Targets::kSeat, kSpan, 1'000, 80 * kMillion,
      "bytes a second",
      "The link of the node carries only this much in each direction. Its messages and connections "
      "wait in one queue.",

@@ -146,7 +146,8 @@ void FrontVisit::check_single_probes(Yield& yield) {
        {"/livez/serializable_read", "/readyz/serializable_read", "/readyz/shutdown",
         "/readyz/non_learner", "/readyz/disk_space", "/readyz/data_corruption", "/readyz/quota",
         "/readyz/forwarding", "/readyz/partitions", "/readyz/quorum", "/readyz/group_2",
-        "/readyz/commit", "/readyz/own_replicas", "/readyz/linearizable_read", "/readyz/cluster"}) {
+        "/readyz/commit", "/readyz/own_replicas", "/readyz/linearizable_read", "/readyz/cluster",
+        "/readyz/follows_log"}) {
     const http1::Reply reply = call(yield, {.method = "GET", .path = path, .query = "verbose"});
     if (reply.status != 200 && reply.status != 503) continue;
     const std::string name = path.substr(path.rfind('/') + 1);

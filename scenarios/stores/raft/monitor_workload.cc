@@ -44,6 +44,10 @@ std::map<std::string, wire::ClientRequest> impossible_changes(const wire::Member
   };
   request("to change nothing").mutable_change();
   request("to hand over to a stranger").mutable_transfer()->set_to(kUnusedReplica);
+  wire::ClientRequest& detour = request("to hand over to a stranger through a stranger");
+  detour.mutable_transfer()->set_to(kUnusedReplica);
+  detour.set_forward_to(kUnusedReplica);
+  detour.set_forward_ms(1000);
   add("a change of no kind", Change::UNSPECIFIED, kUnusedReplica);
   add("to add replica 0", Change::ADD_LEARNER, 0);
   add("to add the last possible replica", Change::ADD_LEARNER, UINT32_MAX);

@@ -216,7 +216,7 @@ TEST_F(EtcdStreams, DeletionOfManyKeysIsReportedAtOnce) {
   });
 }
 
-TEST_F(EtcdStreams, WatchThatRequiresALeaderEndsWithoutOne) {
+TEST_F(EtcdStreams, WatchEndsWithoutALeader) {
   const NodeId follower = cluster_.followers().front();
   cluster_.run_client([&](Yield& yield, World& world) {
     const http2::GrpcStatus no_leader{GrpcCode::kUnavailable, "etcdserver: no leader"};
@@ -228,10 +228,10 @@ TEST_F(EtcdStreams, WatchThatRequiresALeaderEndsWithoutOne) {
     cluster_.isolate(follower);
     EXPECT_EQ(watch.wait_for_status(), no_leader);
     EXPECT_EQ(Watch(yield, client, {{"hasleader", "true"}}).wait_for_status(), no_leader);
-    Client writer(yield, world, address(leader_));
-    writer.put("a", "1");
-    cluster_.isolate(follower, false);
-    EXPECT_EQ(patient.next_event(), "put a=1@2");
+    // After the text above, etcd's client would not resume at another member.
+    const http2::GrpcStatus sent_away = patient.wait_for_status();
+    EXPECT_EQ(sent_away.code, GrpcCode::kUnavailable);
+    EXPECT_NE(sent_away, no_leader);
   });
 }
 

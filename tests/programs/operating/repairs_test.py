@@ -5,7 +5,6 @@ import contextlib
 import os
 import shutil
 import subprocess
-import time
 import unittest
 
 from support import (NODES, PATIENT_CTL, PATIENT_ETCDCTL, RAFT_STORES, Cluster, ask_http, bytes_in,
@@ -24,7 +23,6 @@ SHORT_LOG = ("--segment-kib=64", "--log-mib-max=1")
 GIVES_UP = "it deletes its state"
 BEGINS_AGAIN = "its repair begins again"
 WRITE_SECONDS = 10
-POLL_SECONDS = 0.2
 
 
 class Store(Cluster):
@@ -70,7 +68,6 @@ class Store(Cluster):
         return in_background(write, pause=0.002)
 
     def member(self, number):
-        time.sleep(POLL_SECONDS)
         members = self.json("status")[1].get("members", [])
         return next((one for one in members if one["node"] == number), {})
 

@@ -152,7 +152,7 @@ class Members(tls_nodes.Nodes):
 
     def test_a_client_certificate_of_the_same_authority_does_not_open_the_peer_port(self):
         flags = serving(self.ca.issue("peer"), "--peer-") + requiring(self.ca, "--peer-")
-        self.store.start(1, 2, flags=flags)
+        self.store.start(1, 2, 3, flags=flags)
         with self.ca.client_context(self.client).wrap_socket(
                 self.connect(self.store.peer(1)), server_hostname="localhost") as caller:
             self.assertRaisesRegex(ssl.SSLError, "ALERT", caller.recv, 1)

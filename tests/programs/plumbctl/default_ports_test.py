@@ -17,9 +17,10 @@ class DefaultPorts(unittest.TestCase):
         del self.place.environment["PLUMBCTL_SERVERS"]
 
     def start(self, kind):
-        """All kinds have the same default port for peers."""
-        peers = f"--listen-peers={self.place.peer(1 + list(PORTS).index(kind))}"
-        words = (self.place.programs / "plumbd", *KINDS[kind].split(), peers)
+        """All kinds have the same default port for peers, so each names itself as its only one."""
+        peers = f"--peer=1={self.place.peer(1 + list(PORTS).index(kind))}"
+        words = (self.place.programs / "plumbd", *KINDS[kind].split(), peers, "--node=1",
+                 f"--data={kind}", f"--listen=127.0.0.1:{PORTS[kind]}")
         return Server(self.place, kind).execute(*words).await_ready()
 
     def put(self, *words):

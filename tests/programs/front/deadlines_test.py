@@ -51,7 +51,8 @@ class Deadlines(unittest.TestCase):
 
     def jump_ahead(self, store):
         jumped = store.path / "jumped"
-        store.nodes[1].execute(store.programs / "plumbd", *store.command(1), variables={
+        alone = store.command(1, "--node=1", f"--peer=1={store.peer(1)}")
+        store.nodes[1].execute(store.programs / "plumbd", *alone, variables={
             "LD_PRELOAD": given.clock_ahead, "CLOCK_AHEAD_WHILE": str(jumped)}).await_ready()
         store.do("put", "held", "1", "--ttl=3600")
         for step in (jumped.touch, jumped.unlink):

@@ -43,7 +43,7 @@ ABOUT_THE_STORE = [
     ("transfer", "leads now", RAFT),
     (f"partition restore {SNAPSHOT}", "", ["partition"]),
     ("partition move 1 --nodes 2,3", "2,3", ["partition"]),
-    ("partition drain 1", "", ["partition"]),
+    ("partition drain 1 --accept-loss", "", ["partition"]),
     ("partition merge 1", "2,3", ["partition"]),
     ("partition unpin --all", "may move", ["partition"]),
     ("members remove 1", "", STORES),

@@ -19,6 +19,10 @@ constexpr std::uint64_t kReleasedAtLeast = 64 << 10;
 // Another program gets what a call leaves of the space that was released for it.
 constexpr std::uint64_t kBlockBytes = 4 << 10;
 
+bool is_reserve(std::string_view path) {
+  return path.substr(path.rfind('/') + 1) == log::kReserveName;
+}
+
 // Shrinks a file, or the files of a folder, by up to `bytes`. Returns by how much.
 std::uint64_t cut_tree(Yield& yield, Disk& disk, const std::string& path, std::uint64_t bytes) {
   if (const auto names = disk.list(yield, path)) {
@@ -56,8 +60,8 @@ auto HeldSpace::with_space(Yield& yield, std::uint64_t bytes, const Call& call) 
 
 class HeldSpace::GrowingFile final : public File {
  public:
-  GrowingFile(HeldSpace& space, std::unique_ptr<File> file)
-      : space_(space), file_(std::move(file)) {}
+  GrowingFile(HeldSpace& space, std::unique_ptr<File> file, bool is_reserve)
+      : space_(space), file_(std::move(file)), is_reserve_(is_reserve) {}
 
   Result<std::size_t> read(Yield& yield, std::uint64_t offset, std::span<char> into) override {
     return file_->read(yield, offset, into);
@@ -70,6 +74,10 @@ class HeldSpace::GrowingFile final : public File {
   Status allocate(Yield& yield, std::uint64_t size) override {
     const Result<std::uint64_t> has = file_->size(yield);
     const std::uint64_t more = size - std::min(size, has ? *has : 0);
+    // Another program may take what is released for a call. A reserve is not worth most of it.
+    if (is_reserve_ &&
+        more > space_.free_bytes(yield) - bytes_of_tree(yield, space_.disk_, kDirectory) / 2)
+      return Errc::kNoSpace;
     return space_.with_space(yield, more, [&] { return file_->allocate(yield, size); });
   }
   Status truncate(Yield& yield, std::uint64_t size) override {
@@ -80,6 +88,7 @@ class HeldSpace::GrowingFile final : public File {
  private:
   HeldSpace& space_;
   std::unique_ptr<File> file_;
+  const bool is_reserve_;
 };
 
 HeldSpace::HeldSpace(World& world)
@@ -123,14 +132,15 @@ Status HeldSpace::release_all(Yield& yield) {
 Result<std::unique_ptr<File>> HeldSpace::open(Yield& yield, std::string_view path, OpenMode mode) {
   auto file = with_space(yield, 0, [&] { return disk_.open(yield, path, mode); });
   if (!holds_ || !file || mode == OpenMode::kRead) return file;
-  return std::unique_ptr<File>(std::make_unique<GrowingFile>(*this, std::move(*file)));
+  return std::unique_ptr<File>(
+      std::make_unique<GrowingFile>(*this, std::move(*file), is_reserve(path)));
 }
 
 // The reserve may have come from the held space, and is released for the snapshot. Other files may
 // still be open, or have a second name.
 Status HeldSpace::remove(Yield& yield, std::string_view path) {
-  const bool is_reserve = holds_ && path.substr(path.rfind('/') + 1) == log::kReserveName;
-  if (is_reserve && disk_.rename(yield, path, kDirectory + ("/" + std::string(log::kReserveName))))
+  if (holds_ && is_reserve(path) &&
+      disk_.rename(yield, path, kDirectory + ("/" + std::string(log::kReserveName))))
     return disk_.sync_directory(yield, kDirectory);
   if (!holds_) return disk_.remove(yield, path);
   // An engine rewrites its files while it unpacks a snapshot, and needs their space again.

@@ -91,11 +91,35 @@ class HeldSpace::GrowingFile final : public File {
   const bool is_reserve_;
 };
 
+std::shared_ptr<HeldSpace> HeldSpace::make(World& world) {
+  return std::shared_ptr<HeldSpace>(new HeldSpace(world));
+}
+
 HeldSpace::HeldSpace(World& world)
-    : disk_(world.disk), world_{world.self,  world.incarnation, world.clock,
-                                world.tasks, world.transport,   world.streams,
-                                *this,       world.random,      world.workers,
-                                world.trace, memory_of(world),  world.connection_threads} {}
+    : disk_(world.disk),
+      workers_(world.workers),
+      world_{world.self,  world.incarnation, world.clock,
+             world.tasks, world.transport,   world.streams,
+             *this,       world.random,      *this,
+             world.trace, memory_of(world),  world.connection_threads} {}
+
+void HeldSpace::run(Yield& yield, UniqueFunction<void()> call) {
+  workers_.run(yield, std::move(call));
+}
+
+void HeldSpace::post(const void* owner, UniqueFunction<void()> job) {
+  struct Job {
+    void operator()() { run(); }
+    std::shared_ptr<HeldSpace> ports;  // ends last: the destructor of `run` may use them too
+    UniqueFunction<void()> run;
+  };
+  workers_.post(owner, Job{shared_from_this(), std::move(job)});
+}
+
+bool HeldSpace::run_for_client(Yield& yield, ClientWork kind, const Cancellation& cancellation,
+                               UniqueFunction<void()> call) {
+  return workers_.run_for_client(yield, kind, cancellation, std::move(call));
+}
 
 void HeldSpace::resume(Yield& yield) {
   const Result<bool> exists = folder_exists(yield, disk_, kDirectory);

@@ -19,11 +19,14 @@ namespace plumbline::replica {
 //  - Nothing reads a held file, and no other file of the node shares its content.
 //  - Only resume() and take() change this object, before the node has opened its state. So workers
 //    may use the disk.
-class HeldSpace final : public Disk {
+//  - It lives until the jobs of its world are gone, because ports outlive their node.
+class HeldSpace final : public Disk,
+                        public std::enable_shared_from_this<HeldSpace>,
+                        private Workers {
  public:
   static constexpr const char* kDirectory = "held";
 
-  explicit HeldSpace(World& world);
+  static std::shared_ptr<HeldSpace> make(World& world);
 
   // With this disk.
   World& world() { return world_; }
@@ -54,10 +57,20 @@ class HeldSpace final : public Disk {
  private:
   class GrowingFile;
 
+  explicit HeldSpace(World& world);
+
   template <class Call>
   auto with_space(Yield& yield, std::uint64_t bytes, const Call& call);
 
+  void run(Yield& yield, UniqueFunction<void()> call) override;
+  void post(const void* owner, UniqueFunction<void()> job) override;
+  std::size_t withdraw(const void* owner) override { return workers_.withdraw(owner); }
+  void back_off(Duration time) override { workers_.back_off(time); }
+  bool run_for_client(Yield& yield, ClientWork kind, const Cancellation& cancellation,
+                      UniqueFunction<void()> call) override;
+
   Disk& disk_;
+  Workers& workers_;
   World world_;
   bool holds_ = false;
   std::uint64_t bytes_max_ = 0;  // It has held this much at the start.

@@ -82,9 +82,9 @@ bool has_entries(const PeerMessage& got) {
 Replica::Replica(World& world, ReplicaOptions options) : Replica(world, only(std::move(options))) {}
 
 Replica::Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* host)
-    : Replica(std::make_unique<HeldSpace>(world), std::move(groups), host) {}
+    : Replica(HeldSpace::make(world), std::move(groups), host) {}
 
-Replica::Replica(std::unique_ptr<HeldSpace> disk, std::vector<ReplicaOptions> groups,
+Replica::Replica(std::shared_ptr<HeldSpace> disk, std::vector<ReplicaOptions> groups,
                  GroupHost* host)
     : disk_(std::move(disk)),
       world_(disk_->world()),

@@ -83,10 +83,10 @@ class Replica : public Node {
  protected:
   // The first group replicates `store` (store.h), which takes the place of its callbacks. The store
   // uses the world of `disk`.
-  Replica(std::unique_ptr<HeldSpace> disk, Store& store, std::vector<ReplicaOptions> groups);
+  Replica(std::shared_ptr<HeldSpace> disk, Store& store, std::vector<ReplicaOptions> groups);
 
  private:
-  Replica(std::unique_ptr<HeldSpace> disk, std::vector<ReplicaOptions> groups, GroupHost* host);
+  Replica(std::shared_ptr<HeldSpace> disk, std::vector<ReplicaOptions> groups, GroupHost* host);
 
   NodeLog::Ports log_ports();
   std::vector<Group*> all_groups() const;
@@ -101,7 +101,7 @@ class Replica : public Node {
   void free_oldest_segment();
   void describe_node(wire::Status& status) const;
 
-  const std::unique_ptr<HeldSpace> disk_;
+  const std::shared_ptr<HeldSpace> disk_;
   World& world_;
   NodeLog log_;
   std::unique_ptr<Attendance> attendance_;

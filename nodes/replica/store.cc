@@ -35,7 +35,7 @@ std::vector<ReplicaOptions> bind_first_group(std::vector<ReplicaOptions> groups,
 
 }  // namespace
 
-Replica::Replica(std::unique_ptr<HeldSpace> disk, Store& store, std::vector<ReplicaOptions> groups)
+Replica::Replica(std::shared_ptr<HeldSpace> disk, Store& store, std::vector<ReplicaOptions> groups)
     : Replica(std::move(disk), bind_first_group(std::move(groups), store), store.traits().host) {
   store.attach(*this);
 }

@@ -23,13 +23,13 @@ class StoreNode : public Replica {
 
  private:
   struct Made {
-    std::unique_ptr<HeldSpace> disk;
+    std::shared_ptr<HeldSpace> disk;
     std::unique_ptr<OwnStore> store;
   };
 
   template <class... Arguments>
   static Made make(World& world, Arguments&&... arguments) {
-    auto disk = std::make_unique<HeldSpace>(world);
+    auto disk = HeldSpace::make(world);
     auto store = std::make_unique<OwnStore>(disk->world(), std::forward<Arguments>(arguments)...);
     return {std::move(disk), std::move(store)};
   }

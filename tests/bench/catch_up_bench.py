@@ -50,7 +50,8 @@ class Store(Site):
         self.nodes = {n: Server(self, f"n{n}") for n in NODES}
         scheme = "http://" if kind == "ring" else ""
         self.environment["PLUMBCTL_SERVERS"] = ",".join(scheme + self.address(n) for n in NODES)
-        self.writers = Writers(types.SimpleNamespace(address=self.address(1), place=self))
+        self.writers = [Writers(types.SimpleNamespace(address=self.address(n), place=self))
+                        for n in (1, 2)]
 
     def address(self, node):
         return f"192.0.2.{node}:2379"
@@ -90,7 +91,8 @@ class Store(Site):
     def put(self, key, value):
         if self.kind == "ring":
             value = base64.b64encode(value.encode()).decode()
-        return self.writers.put(key, value, 10) == DONE
+        # After a split, the second node leads some partitions.
+        return any(writers.put(key, value, 10) == DONE for writers in self.writers)
 
     def compact(self):
         if self.kind in ("mvcc", "etcd"):

@@ -1,16 +1,13 @@
 #include "nodes/etcd/frozen_readers.h"
 
 #include <cstdint>
-#include <optional>
-#include <utility>
 
+#include "nodes/etcd/maintenance/rewrite_tables.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/storage/engine.h"
 
 namespace plumbline::etcd {
 namespace {
-
-constexpr int kRewritesWithReserve = 10;
 
 bool refuses_data(const replica::Group& group) {
   return group.disk_is_full() || machine_of(group).alarms().has(etcdserverpb::NOSPACE);
@@ -25,23 +22,7 @@ void free_kept_records(Yield& yield, World& world, replica::Group& group) {
   if (!refuses_data(group) && free > 2 * engine()->bytes()) return;
   const Result<storage::Engine::Usage> usage = engine()->measure_usage(yield);
   if (!usage || usage->bytes - usage->bytes_in_use <= usage->bytes / 8) return;
-  int failures = 0;
-  log::SpaceClaim reserve;
-  for (std::optional<Bytes> from(std::in_place); from;) {
-    Result<std::optional<Bytes>> next = engine()->rewrite_tables(yield, *from);
-    if (next) {
-      from = std::move(*next);
-      failures = 0;
-      group.renew_snapshot();  // the last one keeps the old tables
-    } else if (next.error().code == Errc::kNoSpace && ++failures <= kRewritesWithReserve) {
-      reserve = group.borrow_reserve();
-      world.tasks.sleep_until(yield, world.clock.now() + milliseconds(100));
-    } else {
-      // After a failed sync, the engine stays stopped until the next start.
-      if (next.error().code == Errc::kIo) group.report_damage(next.error());
-      return;
-    }
-  }
+  static_cast<void>(rewrite_all_tables(yield, world, group));
 }
 
 }  // namespace

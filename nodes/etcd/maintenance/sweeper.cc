@@ -9,6 +9,7 @@
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/maintenance/maintenance_requests.h"
 #include "nodes/etcd/maintenance/rewrite_plan.h"
+#include "nodes/etcd/maintenance/rewrite_tables.h"
 #include "nodes/etcd/maintenance/sweep_step.h"
 
 namespace plumbline::etcd {
@@ -21,8 +22,6 @@ constexpr std::uint64_t kErasedForRewrite = 1'000;
 constexpr std::uint64_t kUnusedBytesForRewrite = 1 << 20;
 // Rewrites take at most about 5 % of the time.
 constexpr std::int64_t kRestPerRewrite = 20;
-constexpr int kAttemptsWithReserve = 10;
-constexpr Duration kReserveIsFreeAfter = milliseconds(100);
 
 }  // namespace
 
@@ -65,22 +64,9 @@ Status Sweeper::rewrite_all(Yield& yield) {
   const fiber::Lock lock(rewriting_all_, yield);
   const mvcc::Position dropped = machine_of(group_).store().dropped();
   const ErasedVersions erased = std::exchange(live_.erased, {});
-  for (std::optional<Bytes> from(std::in_place); from;) {
-    Result<std::optional<Bytes>> next = machine_of(group_).engine()->rewrite_tables(yield, *from);
-    log::SpaceClaim reserve;
-    for (int i = 0; i < kAttemptsWithReserve && !next && next.error().code == Errc::kNoSpace; ++i) {
-      reserve = group_.borrow_reserve();
-      world_.tasks.sleep_until(yield, world_.clock.now() + kReserveIsFreeAfter);
-      next = machine_of(group_).engine()->rewrite_tables(yield, *from);
-    }
-    // After a failed sync, the engine stays stopped until the next start.
-    if (!next && next.error().code == Errc::kIo) group_.report_damage(next.error());
-    if (!next) {
-      live_.erased.add(erased);
-      return next.error();
-    }
-    from = std::move(*next);
-    group_.renew_snapshot();
+  if (Status done = rewrite_all_tables(yield, world_, group_); !done) {
+    live_.erased.add(erased);
+    return done;
   }
   rewritten_to_ = dropped;
   return {};

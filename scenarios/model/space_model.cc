@@ -121,7 +121,7 @@ class SpaceState final : public ValueState {
     if (is_mixed || ++lag_ > kLagMax || transfer_ != 0) needs_snapshot_ = true;
     if (needs_snapshot_) lag_ = 0;
   }
-  // Clients go on writing, and a node that stores nothing comes to need a snapshot.
+  // The leader cuts its log while this node cannot store entries.
   void fall_out_of_log() {
     needs_snapshot_ = true;
     lag_ = 0;

@@ -9,13 +9,10 @@
 #include <string_view>
 #include <vector>
 
-#include "nodes/base/base64.h"
 #include "nodes/base/hex.h"
-#include "nodes/base/json/json.h"
-#include "nodes/client/channel.h"
-#include "nodes/partition/client/connections.h"
 #include "scenarios/procedures/advisee.h"
 #include "scenarios/procedures/mvcc_calls.h"
+#include "scenarios/procedures/values.h"
 
 namespace plumbline::procedures {
 namespace {
@@ -29,64 +26,6 @@ constexpr std::size_t kLongKeyBytes = 500;
 constexpr std::size_t kKeysPerRequest = 32;
 constexpr std::int64_t kBallastLease = 7;
 constexpr Duration kBallastTtl = seconds(20);
-
-// Without a value, the key is deleted.
-struct Ballast {
-  std::string key;
-  std::optional<std::string> value = {};
-};
-
-http1::Reply post_json(const Call& call, const char* path, const nlohmann::json& body) {
-  return http1::ask(call.yield, call.world, call.server,
-                    {.method = "POST", .path = path, .body = dump_json(body)}, call.deadline);
-}
-
-bool succeeds(const Call& call, const http1::Request& request) {
-  const int status = http1::ask(call.yield, call.world, call.server, request, call.deadline).status;
-  return status / 100 == 2 || (status == 404 && request.method == "DELETE");
-}
-
-bool write_by_frames(const Call& call, const Ballast& ballast) {
-  wire::ClientRequest request;
-  request.set_version(1);
-  request.set_group(1);
-  request.set_id(1);
-  wire::Command& command = *request.mutable_command();
-  command.set_version(1);
-  command.set_kind(ballast.value ? wire::Command::PUT : wire::Command::DELETE);
-  command.set_key(ballast.key);
-  command.set_value(ballast.value.value_or(""));
-  client::Channel channel(call.world, {NodeId(), call.server});
-  return channel.call(call.yield, request, call.deadline).reply.result() == wire::ClientReply::OK;
-}
-
-bool write_to_partitions(const Call& call, const Ballast& ballast) {
-  mkv::TxnRequest request;
-  mkv::Operation& operation = *request.add_operations();
-  operation.set_kind(ballast.value ? mkv::Operation::PUT : mkv::Operation::REMOVE);
-  operation.set_key(ballast.key);
-  operation.set_value(ballast.value.value_or(""));
-  const http2::Reply reply = partition::Connections(call.world)
-                                 .call(call.yield, call.server, "/mkv.DataPlane/Txn",
-                                       request.SerializeAsString(), {.deadline = call.deadline});
-  mkv::Response response;
-  return reply.status.ok() && response.ParseFromString(reply.message) &&
-         (response.status() == mkv::SUCCESS || response.status() == mkv::NOT_FOUND);
-}
-
-bool write_ballast(const StoreKind& kind, const Call& call, const Ballast& ballast) {
-  const auto& [key, value] = ballast;
-  if (kind.has_partitions()) return write_to_partitions(call, ballast);
-  if (kind.is_ring()) {
-    if (!value) return succeeds(call, {"DELETE", "/kv/" + key});
-    return post_json(call, "/kv", {{"key", key}, {"value", encode_base64(*value)}}).status / 100 ==
-           2;
-  }
-  if (std::string_view(kind.name) != "controller") return write_by_frames(call, ballast);
-  return succeeds(call, {.method = value ? "PUT" : "DELETE",
-                         .path = "/v1/kv/app/" + key,
-                         .body = value ? dump_json(nlohmann::json{{"value", *value}}) : ""});
-}
 
 class FullDisks {
  public:
@@ -115,7 +54,7 @@ class FullDisks {
     for (const Machine* const one : site_.in_service())
       expect(one->clients.host + " is not ready", [&] {
         console_.rebuild_full_laggard();
-        return succeeds(call(*one), {"GET", "/readyz", "include=disk_space"});
+        return has_disk_space(call(*one));
       });
     expect("it takes no write", [this] { return write(next_ballast()); });
     Advisee(console_, hands_).settle();
@@ -191,20 +130,15 @@ class FullDisks {
     while (key.size() < padding_) key += "-" + hex16(combine(n, key.size()));
     return key;
   }
-  // An engine would compress a regular value to nothing.
-  Ballast next_ballast() const {
-    Bytes noise;
-    for (std::int64_t i = 0; i < context_.slot.spec.value_bytes.low * 3 / 4; ++i)
-      noise.push_back(static_cast<char>(combine(written_, i)));
-    return {key_of(written_), encode_base64(noise)};
+  KeyChange next_ballast() const {
+    return {key_of(written_), make_noise(written_, context_.slot.spec.value_bytes.low)};
   }
   bool succeeds_anywhere(const std::function<bool(const Call&)>& request) {
     return std::ranges::any_of(site_.in_service(),
                                [&](const Machine* one) { return request(call(*one)); });
   }
-  bool write(const Ballast& ballast) {
-    return succeeds_anywhere(
-        [&](const Call& at) { return write_ballast(site_.kind, at, ballast); });
+  bool write(const KeyChange& ballast) {
+    return succeeds_anywhere([&](const Call& at) { return change_key(site_.kind, at, ballast); });
   }
   // Until the store refuses, or has twice as much as fits on a small disk.
   void fill() {
@@ -303,7 +237,7 @@ class FullDisks {
     site_.start(machine);
     expect(machine.clients.host + " gets no copy on its new disk", [&] {
       const Overview overview = console_.status();
-      return succeeds(call(machine), {"GET", "/readyz"}) && overview.diagnosis.findings.empty() &&
+      return is_ready(call(machine)) && overview.diagnosis.findings.empty() &&
              !overview.is_changing;
     });
   }

@@ -3,19 +3,15 @@
 #include "network/http1/client.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
+#include "scenarios/procedures/values.h"
 
 namespace plumbline::procedures {
 namespace {
 
-http1::Reply call_gateway(const Call& call, const char* path, const nlohmann::json& body) {
-  return http1::ask(call.yield, call.world, call.server,
-                    {.method = "POST", .path = path, .body = dump_json(body)}, call.deadline);
-}
-
 bool run_transaction(const Call& call, const char* kind, const nlohmann::json& requests) {
   nlohmann::json txn;
   for (const nlohmann::json& one : requests) txn["success"].emplace_back()[kind] = one;
-  return call_gateway(call, "/v3/kv/txn", txn).status == 200;
+  return send_json(call, "/v3/kv/txn", txn).status == 200;
 }
 
 }  // namespace
@@ -38,28 +34,28 @@ bool delete_all(const Call& call, std::span<const std::string> keys, Deletion ho
         {{"key", encode_base64(keys.front())}, {"range_end", encode_base64(keys.back() + '\0')}});
   }
   if (how != Deletion::kRange) return run_transaction(call, "request_delete_range", deletes);
-  return call_gateway(call, "/v3/kv/deleterange", deletes.front()).status == 200;
+  return send_json(call, "/v3/kv/deleterange", deletes.front()).status == 200;
 }
 
 // An earlier attempt may have granted it.
 bool grant_lease(const Call& call, std::int64_t lease, Duration ttl) {
   const nlohmann::json grant{{"ID", lease}, {"TTL", ttl.ns / seconds(1).ns}};
-  const int status = call_gateway(call, "/v3/lease/grant", grant).status;
+  const int status = send_json(call, "/v3/lease/grant", grant).status;
   return status == 200 || status == 412;
 }
 
 bool revoke_lease(const Call& call, std::int64_t lease) {
-  return call_gateway(call, "/v3/lease/revoke", {{"ID", lease}}).status == 200;
+  return send_json(call, "/v3/lease/revoke", {{"ID", lease}}).status == 200;
 }
 
 // A second compaction at the same revision is refused with 400.
 bool compact_and_defragment(const Call& call) {
-  const http1::Reply read = call_gateway(call, "/v3/kv/range", {{"key", encode_base64("none")}});
+  const http1::Reply read = send_json(call, "/v3/kv/range", {{"key", encode_base64("none")}});
   if (read.status != 200) return false;
   const nlohmann::json revision = parse_json_text(read.body)["header"]["revision"];
-  const int compacted = call_gateway(call, "/v3/kv/compaction", {{"revision", revision}}).status;
+  const int compacted = send_json(call, "/v3/kv/compaction", {{"revision", revision}}).status;
   return (compacted == 200 || compacted == 400) &&
-         call_gateway(call, "/v3/maintenance/defragment", nlohmann::json::object()).status == 200;
+         send_json(call, "/v3/maintenance/defragment", nlohmann::json::object()).status == 200;
 }
 
 }  // namespace plumbline::procedures

@@ -12,6 +12,7 @@
 
 #include "network/http2/client.h"
 #include "scenarios/procedures/advisee.h"
+#include "scenarios/procedures/mvcc_calls.h"
 #include "scenarios/procedures/values.h"
 
 namespace plumbline::procedures {
@@ -220,7 +221,8 @@ class SlowClients {
       expect("it refuses to delete " + key_of(n), [&] { return change({key_of(n)}); });
     for (const Machine* const one : site_.in_service()) {
       if (std::string_view(site_.kind.name) == "mvcc")
-        expect(one->clients.host + " cannot defragment", [&] { return drop_history(call(*one)); });
+        expect(one->clients.host + " cannot defragment",
+               [&] { return compact_and_defragment(call(*one)); });
       expect(one->clients.host + " stays full", [&] {
         console_.rebuild_full_laggard();
         return has_disk_space(call(*one));

@@ -67,15 +67,7 @@ bool change_key(const StoreKind& kind, const Call& call, const KeyChange& change
                          {.method = "PUT", .path = "/v1/kv/app/" + key, .body = dump_json(body)});
 }
 
-// A second compaction at the same revision is refused with 400.
-bool drop_history(const Call& call) {
-  const http1::Reply read = send_json(call, "/v3/kv/range", {{"key", encode_base64("none")}});
-  if (read.status != 200) return false;
-  const nlohmann::json revision = parse_json_text(read.body)["header"]["revision"];
-  const int compacted = send_json(call, "/v3/kv/compaction", {{"revision", revision}}).status;
-  return (compacted == 200 || compacted == 400) &&
-         send_json(call, "/v3/maintenance/defragment", nlohmann::json::object()).status == 200;
-}
+bool is_ready(const Call& call) { return is_acknowledged(call, {"GET", "/readyz"}); }
 
 bool has_disk_space(const Call& call) {
   return is_acknowledged(call, {"GET", "/readyz", "include=disk_space"});

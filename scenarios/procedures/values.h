@@ -19,8 +19,7 @@ struct KeyChange {
 };
 
 bool change_key(const StoreKind& kind, const Call& call, const KeyChange& change);
-// Lets an MVCC member drop its history, and rewrite its files.
-bool drop_history(const Call& call);
+bool is_ready(const Call& call);
 bool has_disk_space(const Call& call);
 http1::Reply send_json(const Call& call, const char* path, const nlohmann::json& body);
 // Text that no engine can compress.

@@ -92,7 +92,11 @@ class Store(Site):
         if self.kind == "ring":
             value = base64.b64encode(value.encode()).decode()
         # After a split, the second node leads some partitions.
-        return any(writers.put(key, value, 10) == DONE for writers in self.writers)
+        for _ in range(len(self.writers)):
+            if self.writers[0].put(key, value, 10) == DONE:
+                return True
+            self.writers.reverse()
+        return False
 
     def compact(self):
         if self.kind in ("mvcc", "etcd"):

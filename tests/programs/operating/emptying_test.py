@@ -189,10 +189,12 @@ class Short(Case):
             store.begin_on_volumes(100)
             keys = []
             while not store.is_full(1):
-                new = [f"big{len(keys) + n}" for n in range(4)]
-                if send([{"key": key, "value": random.randbytes(100_000).hex()}
-                         for key in new])[0] == 200:
-                    keys += new
+                while not store.is_full(1):
+                    new = [f"big{len(keys) + n}" for n in range(4)]
+                    if send([{"key": key, "value": random.randbytes(100_000).hex()}
+                             for key in new])[0] == 200:
+                        keys += new
+                store.await_uptime(2)  # it may still gain space from its log
             deletes = [{"key": key, "delete": True} for key in keys[:160]]
             status, body = send(deletes)
             self.assertEqual(status, 507, body)

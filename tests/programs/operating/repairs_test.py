@@ -139,7 +139,8 @@ class CatchingUp(OfEachStore):
                 store[3].launch()
                 until(lambda: store.member(3).get("repair_attempts"))
                 self.assertIn("its repair has begun again", store.ctl("status", text=True).stdout)
-            self.assertIn(BEGINS_AGAIN, store[1].log())
+                # Before that, a transfer may have timed out, which only its receiver reports.
+                until(lambda: BEGINS_AGAIN in store[1].log())
             self.assertIn(BEGINS_AGAIN, store[3].log())
             self.assertNotIn("slows writes", store[1].log())
             store.link.rate = None

@@ -15,10 +15,16 @@ std::vector<std::string> changed_inputs(std::string_view recorded, std::string_v
   const real::Inputs after = scenarios::parse_inputs(now);
   std::vector<std::string> changes;
   if (before.empty()) return changes;
+  // Paths can be thousands. They must not hide a changed service or variable, nor the machine.
+  constexpr std::size_t kPathsShownMax = 6;
+  std::size_t paths = 0;
+  const auto add = [&](const std::string& name, const std::string& change) {
+    if (!real::is_path(name) || ++paths <= kPathsShownMax) changes.push_back(change);
+  };
   const auto add_changed = [&](bool of_listings) {
     for (const auto& [name, hash] : after) {
       if (real::is_listing(name) == of_listings && before.contains(name) && before.at(name) != hash)
-        changes.push_back(change_of(name));
+        add(name, change_of(name));
     }
   };
   // Lookups follow from the PATH and from the folder, which have their own lines.
@@ -26,17 +32,15 @@ std::vector<std::string> changed_inputs(std::string_view recorded, std::string_v
                                const char* text) {
     for (const auto& [name, hash] : one) {
       if (!other.contains(name) && (real::is_file(name, hash) || !real::is_path(name)))
-        changes.push_back(name + text);
+        add(name, name + text);
     }
   };
   add_changed(/*of_listings=*/false);
   add_only_in(after, before, " is new");
   add_only_in(before, after, " is no longer read");
   add_changed(/*of_listings=*/true);
-  constexpr std::size_t kShownMax = 6;
-  if (changes.size() <= kShownMax + 1) return changes;
-  changes[kShownMax] = "and " + std::to_string(changes.size() - kShownMax) + " more";
-  changes.resize(kShownMax + 1);
+  if (paths > kPathsShownMax)
+    changes.push_back("and " + std::to_string(paths - kPathsShownMax) + " more");
   return changes;
 }
 

@@ -267,8 +267,13 @@ class Repairs::Repair {
     if (replay_->sent >= core().base().index) return false;
     // A follower that cannot apply may still be needed to store entries.
     if (replay_->sent == held_ && (replay_->probes || is_silent())) return true;
+    // What the follower has applied is known only from its next answer, which may be to a
+    // heartbeat.
+    const auto& flights = replay_->flights;
+    const auto unanswered =
+        flights.end() - std::ranges::upper_bound(flights, held_, {}, &raft::Progress::Flight::last);
     return !replay_->probes && replay_->flying_bytes < options().raft.inflight_bytes_max &&
-           replay_->flights.size() < options().raft.inflight_appends_max;
+           std::cmp_less(unanswered, options().raft.inflight_appends_max);
   }
 
   bool is_silent() const {

@@ -143,6 +143,7 @@ constexpr Property kProperties[] = {
     {"laggard-sends-clients-away", "laggard-answers-probes",
      "a member that cannot follow the log ends streams and refuses calls, but answers probes"},
     {"full-store-reads", "", "while no node has space, reads go on and elections end"},
+    {"workload-can-run", "", "a workload has the simulator and the sizes that it needs"},
     {"own-check", "", "the function check of a server's script prints no finding"},
     {"crash-consistency", "", "the check of plumbline crash passes after each loss of power"},
     {"error-handling", "", "the check of plumbline crash passes after each failed write or sync"},

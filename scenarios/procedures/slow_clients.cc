@@ -251,7 +251,8 @@ class SlowClients {
 void serve_beside_slow_clients(Yield& yield, const scenarios::ClientContext& context,
                                Console& console, std::shared_ptr<void>& kept) {
   if (context.scenario.disk.capacity_kib.low == 0 || context.slot.spec.value_bytes.low == 0)
-    return context.recorder.object("slow-clients", "it needs disk.capacity_kib and value_bytes");
+    return context.recorder.object("workload-can-run",
+                                   "this workload needs disk.capacity_kib and value_bytes");
   const auto paced = std::make_shared<PacedWorld>(context.world);
   kept = paced;
   SlowClients(yield, context, console, *paced).run();

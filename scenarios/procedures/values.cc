@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "network/partition/messages.pb.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/hash.h"
 #include "nodes/client/channel.h"

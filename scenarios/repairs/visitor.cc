@@ -44,7 +44,7 @@ class Visitor final : public Node {
   explicit Visitor(const scenarios::ClientContext& context) : context_(context) {
     context_.slot.done = true;  // it only accompanies the writers
     if (cluster_ == nullptr) {
-      context_.recorder.object("visitor", "this workload needs the simulator");
+      context_.recorder.object("workload-can-run", "this workload needs the simulator");
       return;
     }
     lags_.emplace(*cluster_);

@@ -13,6 +13,8 @@ namespace {
 using Run = std::span<const PlannedTable>;
 
 constexpr std::uint64_t kLevelRatio = 10;
+// Each piece costs a file, and two keys in each manifest. One that is too large is cut again.
+constexpr std::uint64_t kPiecesOfCut = 4;
 
 std::uint64_t bytes_in(Run tables) {
   std::uint64_t bytes = 0;
@@ -61,11 +63,12 @@ CompactionStep merge_into(int level, Run upper, Run lower) {
   return step;
 }
 
-// Writes `upper` to `level` in pieces, each over at most half of `lower` and of the budget, or over
-// one table. So there are at least two if `lower` has two tables.
+// Writes `upper` to `level` in a few pieces, each over at most half of `lower`, or over one table.
+// So there are at least two if `lower` has two tables.
 CompactionStep cut_into(int level, Run upper, Run lower, std::uint64_t budget) {
   CompactionStep step = merge_into(level, upper, {});
-  const std::uint64_t most = std::min(budget, bytes_in(lower)) / 2;
+  const std::uint64_t all = bytes_in(lower);
+  const std::uint64_t most = std::max(std::min(budget, all) / 2, all / kPiecesOfCut);
   std::uint64_t covered = 0;
   for (const PlannedTable& table : lower) {
     if (covered > 0 && covered + table.bytes > most) {
@@ -77,25 +80,26 @@ CompactionStep cut_into(int level, Run upper, Run lower, std::uint64_t budget) {
   return step;
 }
 
-// Takes the table that rewrites the least of the next level for its own size.
+// Takes the table that rewrites the least of the next level for its own size. Only a merge frees
+// space, so a cut comes last.
 CompactionStep push_down(const Levels& levels, int level, std::uint64_t budget, bool only_old) {
   const int below = level_below(levels, level);
   Run upper;
-  std::uint64_t least = 0;
+  std::pair<bool, std::uint64_t> least;  // whether it must be cut, and its cost
   for (const PlannedTable& table : levels[level]) {
     if (only_old && !table.is_old) continue;
-    const std::uint64_t cost =
-        1024 * bytes_in(overlap_of({&table, 1}, levels[below])) / (table.bytes + 1);
+    const Run lower = overlap_of({&table, 1}, levels[below]);
+    // Two tables can share the key at their border, and no cut separates its records.
+    const bool can_cut = lower.size() > 1 && lower[1].first > table.first;
+    const std::pair cost(can_cut && table.bytes + bytes_in(lower) > budget,
+                         1024 * bytes_in(lower) / (table.bytes + 1));
     if (!upper.empty() && cost >= least) continue;
     upper = {&table, 1};
     least = cost;
   }
   PLUMB_ASSERT(!upper.empty());
   const Run lower = overlap_of(upper, levels[below]);
-  // Two tables can share the key at their border, and no cut separates its records.
-  const bool can_cut = lower.size() > 1 && lower[1].first > upper.front().first;
-  CompactionStep step = merge_into(below, upper, lower);
-  return step.bytes > budget && can_cut ? cut_into(level, upper, lower, budget) : step;
+  return least.first ? cut_into(level, upper, lower, budget) : merge_into(below, upper, lower);
 }
 
 // A new table cannot be cut within its level, so its pieces go to an empty level in between.

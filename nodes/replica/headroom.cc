@@ -120,13 +120,12 @@ bool Headroom::is_bottleneck() const {
   return room_of_quorum(/*counts_self=*/false).value_or(0) > log_.space().mark() / 2;
 }
 
-// A store that has just become full has three quarters of the mark as room.
+// The tables that deletes write must be written again before they free anything.
 std::uint64_t Headroom::room_for(Demand demand) {
   const std::uint64_t all = room();
   most_room_ = std::max(most_room_, all);
   const std::uint64_t mark = log_.space().mark();
-  if (demand == Demand::kDelete)
-    return without(all, std::clamp(most_room_ / 2, mark / 32, mark / 8 * 3));
+  if (demand == Demand::kDelete) return without(all, std::max(most_room_ / 2, mark / 32));
   return without(all, demand == Demand::kCleanup ? std::min(most_room_ / 2, mark / 8) : 0);
 }
 

@@ -22,8 +22,8 @@ class Group;
 // Invariants
 //  1. An admitted command fits on the leader and on a quorum, beside the earlier ones that their
 //     measurements do not include. A member that reports nothing counts as having room.
-//  2. Deletes leave room for their cleanup, and a cleanup leaves room to rewrite the files. Each
-//     may use half of the most room since the last compaction, or more if that is large. So the
+//  2. Deletes leave room for their cleanup, and a cleanup leaves room to rewrite the files. Deletes
+//     may use half of the most room since the last compaction, and a cleanup at least that. So the
 //     first of them always has some room, however little there is.
 class Headroom {
  public:

@@ -103,7 +103,8 @@ rocksdb::Status Compactor::adapt() {
   const std::uint64_t copies = database_->has_part ? kCopiesInLargeCommit : (is_tight_ ? 2 : 1);
   const bool is_tight =
       free_bytes() < copies * table_bytes() + kWrittenMeanwhile * database_->options.flush_bytes;
-  if (!is_tight) long_key_bytes_ = 0;  // only the planning of a step would lower it
+  // One delete can take a disk from ample to full, so the reserve must know these sizes before.
+  if (!is_tight) levels();
   if (is_tight == is_tight_) return {};
   rocksdb::DB& rocks = *database_->rocks;
   const KeepTables removes_old_manifest(rocks);

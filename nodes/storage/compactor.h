@@ -32,10 +32,9 @@ class Compactor : public std::enable_shared_from_this<Compactor> {
   // Before a table is added: finds out whether the disk is tight. Errors: not NoSpace.
   rocksdb::Status adapt();
   bool is_tight() const { return is_tight_; }
-  // The smallest step needs at most twice this. It is known only on a tight disk.
+  // The smallest step needs at most twice this.
   std::uint64_t largest_table_bytes() const { return largest_table_bytes_; }
   // What very long keys add to each manifest, which has the first and the last key of each table.
-  // It is known only on a tight disk.
   std::uint64_t long_key_bytes() const { return long_key_bytes_; }
   // Runs the steps that are due and fit, in background jobs.
   void begin();
@@ -68,7 +67,7 @@ class Compactor : public std::enable_shared_from_this<Compactor> {
   std::atomic<int> waiting_calls_ = 0;
   std::atomic<bool> has_job_ = false;
   std::atomic<bool> is_tight_ = false;
-  std::atomic<std::uint64_t> largest_table_bytes_ = 0;  // when a step was last planned
+  std::atomic<std::uint64_t> largest_table_bytes_ = 0;  // at the last new table or step
   std::atomic<std::uint64_t> long_key_bytes_ = 0;
   // The last record and the last table that existed when the present rewrite began.
   std::atomic<std::uint64_t> old_sequence_ = 0;

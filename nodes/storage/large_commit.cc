@@ -2,11 +2,23 @@
 
 #include <utility>
 
+#include "nodes/storage/compaction_plan.h"
 #include "nodes/storage/states.h"
 #include "nodes/storage/status.h"
 #include "nodes/world/space.h"
 
 namespace plumbline::storage {
+namespace {
+
+// An error other than a lack of space stops RocksDB, so the next flush reports it.
+void compact_new_tables(Database& database) {
+  Compactor& compactor = *database.compactor;
+  while (compactor.is_tight() && database.recovery->new_tables() >= kTablesPerCompaction) {
+    if (!database.recovery->with_space([&] { return compactor.catch_up(); }).ok()) return;
+  }
+}
+
+}  // namespace
 
 LargeCommit::LargeCommit(Yield& yield, std::shared_ptr<Database> database)
     : database_(std::move(database)),
@@ -16,11 +28,17 @@ LargeCommit::LargeCommit(Yield& yield, std::shared_ptr<Database> database)
 Result<std::unique_ptr<LargeCommit>> LargeCommit::begin(Yield& yield,
                                                         std::shared_ptr<Database> database) {
   std::unique_ptr<LargeCommit> commit(new LargeCommit(yield, std::move(database)));
-  Status made;
-  commit->database_->world.workers.run(yield, [&] { made = commit->make_fallback(); });
-  if (!made) return made.error();
+  // The fallback would keep the inputs of a compaction. So on a tight disk, those that are due run
+  // first, and the flush for the fallback begins none.
   commit->database_->has_part = true;
-  return commit;
+  Status made;
+  commit->database_->world.workers.run(yield, [&] {
+    compact_new_tables(*commit->database_);
+    made = commit->make_fallback();
+  });
+  if (made) return commit;
+  commit->database_->has_part = false;
+  return made.error();
 }
 
 Status LargeCommit::make_fallback() {

@@ -142,8 +142,11 @@ constexpr StoreKind kKinds[] = {
      access_by_frames,
      download_snapshot,
      [](World& world, ReplicaOptions options) -> MadeNode {
-       return std::make_unique<etcd::Node>(world, std::move(options),
-                                           etcd::Options{.engine = kSmallEngine});
+       // As with --memory-mib-max=512: a range delete may be a large commit, but no request of
+       // puts.
+       etcd::Options small{.engine = kSmallEngine};
+       small.slicing.large_commit_bytes = kSmallEngine.flush_bytes / 2;
+       return std::make_unique<etcd::Node>(world, std::move(options), small);
      },
      [](World& world, const ReplicaOptions& options, machine::Snapshot& file) -> Status {
        if (options.join) return Error{Errc::kInvalid, "--restore is for a first member"};

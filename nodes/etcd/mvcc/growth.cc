@@ -18,20 +18,9 @@ constexpr std::uint64_t kChangeKeyBytes = 1 + kPositionBytes;
 constexpr std::uint64_t kChangeValueBytes = kPositionBytes + 1;
 constexpr std::uint64_t kVersionValueBytes = 24;
 constexpr std::uint64_t kAttachmentBytes = 9;
-
-// The index of a table may repeat one key of each block.
-std::uint64_t bytes_of_record(std::uint64_t key_bytes, std::uint64_t value_bytes = 0) {
-  const std::uint64_t bytes = kBytesBesideRecord + key_bytes + value_bytes;
-  return bytes + key_bytes * std::min(bytes, kTableBlockBytes) / kTableBlockBytes;
-}
-
-std::uint64_t bytes_of_version(BytesView key, std::uint64_t value_bytes = 0) {
-  return bytes_of_record(version_key(key, {}).size(), value_bytes);
-}
-
-std::uint64_t bytes_of_erased_versions(const Change& change) {
-  return ((change.before ? 1 : 0) + (change.deletes ? 1 : 0)) * bytes_of_version(change.key);
-}
+// A manifest has the first and the last key of each table. There can be four: the present one, the
+// next, that of a checkpoint, and one that has not fitted.
+constexpr std::uint64_t kListedKeysPerTable = 8;
 
 bool is_change_before(const Cursor& cursor, std::int64_t revision) {
   return cursor.valid() && cursor.key().starts_with(kChanges) &&
@@ -47,6 +36,21 @@ bool is_open_ended(const Operation& operation) {
   const auto* txn = std::get_if<TxnRequest>(&operation.request);
   return txn != nullptr && (std::ranges::any_of(txn->success, is_open_ended) ||
                             std::ranges::any_of(txn->failure, is_open_ended));
+}
+
+// The index of a table may repeat one key of each block.
+std::uint64_t Growth::bytes_of_record(std::uint64_t key_bytes, std::uint64_t value_bytes) const {
+  std::uint64_t bytes = kBytesBesideRecord + key_bytes + value_bytes;
+  bytes += key_bytes * std::min(bytes, kTableBlockBytes) / kTableBlockBytes;
+  return bytes + bytes * kListedKeysPerTable * key_bytes / table_bytes_;
+}
+
+std::uint64_t Growth::bytes_of_version(BytesView key, std::uint64_t value_bytes) const {
+  return bytes_of_record(version_key(key, {}).size(), value_bytes);
+}
+
+std::uint64_t Growth::bytes_of_erased_versions(const Change& change) const {
+  return ((change.before ? 1 : 0) + (change.deletes ? 1 : 0)) * bytes_of_version(change.key);
 }
 
 void Growth::add(const Operation& operation) {

@@ -24,9 +24,11 @@ bool is_open_ended(const Operation& operation);
 //  2. It stops at the first key with which it exceeds `bytes_max`.
 class Growth {
  public:
-  // REQUIRES: the store is on this backend, and both outlive this.
-  Growth(const Store& store, const Backend& backend, std::uint64_t bytes_max)
-      : store_(store), backend_(backend), bytes_max_(bytes_max) {}
+  // The records go to tables of `table_bytes`. REQUIRES: the store is on this backend, and both
+  // outlive this.
+  Growth(const Store& store, const Backend& backend, std::uint64_t bytes_max,
+         std::uint64_t table_bytes = UINT64_MAX)
+      : store_(store), backend_(backend), bytes_max_(bytes_max), table_bytes_(table_bytes) {}
 
   void add(const Operation& operation);
   void add_revocation(LeaseId lease);
@@ -46,6 +48,9 @@ class Growth {
   };
 
   bool fits() const { return sum_.bytes <= bytes_max_; }
+  std::uint64_t bytes_of_record(std::uint64_t key_bytes, std::uint64_t value_bytes = 0) const;
+  std::uint64_t bytes_of_version(BytesView key, std::uint64_t value_bytes = 0) const;
+  std::uint64_t bytes_of_erased_versions(const Change& change) const;
   void add_put(const PutRequest& put);
   bool add_delete(BytesView key, bool has_lease);
   void add_change(BytesView key, std::uint64_t value_bytes, bool has_lease);
@@ -54,6 +59,7 @@ class Growth {
   const Store& store_;
   const Backend& backend_;
   const std::uint64_t bytes_max_;
+  const std::uint64_t table_bytes_;
   Sum sum_;
   Bytes last_key_;                 // of those keys
   std::optional<Bytes> next_key_;  // after them

@@ -105,7 +105,7 @@ Result<machine::Weight> DiskScale::weigh(Yield& yield, BytesView command,
   std::uint64_t limit = std::min(most, kWeighedAtOnceBytes);
   machine::Weight weight;
   const Machine::View view = [&](const mvcc::Store& store, const mvcc::Backend& backend) {
-    mvcc::Growth growth(store, backend, limit);
+    mvcc::Growth growth(store, backend, limit, std::max<std::uint64_t>(options_.flush_bytes, 1));
     add_command(growth, request, operation);
     weight = {growth.bytes()};
     if (weight.bytes <= most) return;

@@ -34,7 +34,7 @@ def random_text(size):
 
 
 def json_text(size):
-    """Records that compress to about a third."""
+    """Records that compress to about a sixth."""
     records = (f'{{"id":{random.randrange(10**9)},"state":"{random.choice(("ready", "done"))}",'
                f'"zone":"zone-{random.randrange(9)}"}}' for _ in range(size // 40))
     return ",".join(records)[:size]

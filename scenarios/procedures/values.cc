@@ -2,10 +2,10 @@
 
 #include <string_view>
 
-#include "network/partition/messages.pb.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/hash.h"
 #include "nodes/client/channel.h"
+#include "nodes/partition/client/client.h"
 #include "nodes/partition/client/connections.h"
 
 namespace plumbline::procedures {

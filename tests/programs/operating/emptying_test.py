@@ -265,10 +265,24 @@ class Long(Case):
     def test_the_history_of_very_long_keys_is_compacted(self):
         with SmallStore("mvcc") as store:
             mvcc = Mvcc(store.begin_on_volumes(300))
-            keys = [random_key(100_000) for _ in range(5)]
+            keys = [random_key(1_000_000) for _ in range(5)]
             while not store.is_full(1):
                 mvcc.attempt("KV/Put", ETCD.PutRequest(key=random.choice(keys), value=b"v"))
             self.empty_by_advice(mvcc)
+
+    def test_a_store_of_very_long_keys_is_emptied(self):
+        def delete(key):
+            refusal = mvcc.attempt("KV/DeleteRange", ETCD.DeleteRangeRequest(key=key))
+            if refusal:
+                mvcc.clean_up()
+            return not refusal
+
+        with SmallStore("mvcc") as store:
+            mvcc = Mvcc(store.begin_on_volumes(400))
+            for key in mvcc.fill(1_000_000):
+                until(lambda key=key: delete(key))
+            mvcc.clean_up()
+            until(store.put_next)
 
 
 if __name__ == "__main__":

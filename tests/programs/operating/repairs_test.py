@@ -106,8 +106,9 @@ class OfEachStore(unittest.TestCase):
         writers = store.lead_at_first()
         store.fill(writers, megabytes)
         if leader_free:
-            (store[1].data / "other").write_bytes(
-                bytes(shutil.disk_usage(store[1].data).free - leader_free))
+            with open(store[1].data / "other", "wb", buffering=0) as other:
+                while shutil.disk_usage(store[1].data).free > leader_free:
+                    other.write(bytes(MB))
         store.link.rate = rate
         carried = store.link.carried
         with store.writing(writers, 1 / 3):

@@ -40,8 +40,17 @@ TEST(CompactionPlan, SmallTableOverAllOthersIsCutBeforeItIsMerged) {
         plan_rewrite(levels, {.budget = 100, .first_level_bytes = 1000}, "").value();
     EXPECT_EQ(step.bytes, 1U);
     EXPECT_EQ(step.level, 5);
-    EXPECT_EQ(step.cuts.size(), 19U);
+    EXPECT_EQ(step.cuts, (std::vector<Bytes>{hex16(250), hex16(500), hex16(750)}));
   }
+}
+
+TEST(CompactionPlan, PieceThatFitsIsMergedBeforeAnotherIsCutAgain) {
+  Levels levels = with_last_level();
+  levels[5] = {table_over(0, 249, 50), table_over(250, 259, 1)};
+  const CompactionStep step =
+      plan_rewrite(levels, {.budget = 100, .first_level_bytes = 1000}, "").value();
+  EXPECT_EQ(step.level, kLastLevel);
+  EXPECT_EQ(step.bytes, 11U);
 }
 
 TEST(CompactionPlan, WithoutSpaceAStepHasOneTableAndOneBelowIt) {

@@ -124,9 +124,11 @@ bool Headroom::is_bottleneck() const {
 std::uint64_t Headroom::room_for(Demand demand) {
   const std::uint64_t all = room();
   most_room_ = std::max(most_room_, all);
+  // Room that puts or other programs have taken is not left for deletes to share.
+  const std::uint64_t half = std::min(most_room_, all + charged_) / 2;
   const std::uint64_t mark = log_.space().mark();
-  if (demand == Demand::kDelete) return without(all, std::max(most_room_ / 2, mark / 32));
-  return without(all, demand == Demand::kCleanup ? std::min(most_room_ / 2, mark / 8) : 0);
+  if (demand == Demand::kDelete) return without(all, std::clamp(half, mark / 32, mark));
+  return without(all, demand == Demand::kCleanup ? std::min(half, mark / 8) : 0);
 }
 
 Demand Headroom::demand_of(BytesView command) const {
@@ -146,6 +148,7 @@ bool Headroom::is_current(Term term) const {
 }
 
 void Headroom::charge(std::uint64_t bytes) {
+  charged_ += bytes;
   if (charges_.empty()) charges_.emplace_back();
   charges_.push_back({group_.core()->last_index().next(), charges_.back().sum + bytes});
   // Only a member that lags by more than these is then overrated.
@@ -165,9 +168,9 @@ Reply Headroom::admit(Yield& yield, BytesView command, Demand demand) {
   while (is_current(term)) {
     if (std::exchange(term_, term) != term) {
       charges_.clear();
-      most_room_ = 0;
+      most_room_ = charged_ = 0;
     }
-    if (demand == Demand::kCompaction) most_room_ = 0;
+    if (demand == Demand::kCompaction) most_room_ = charged_ = 0;
     const std::uint64_t room = room_for(demand);
     const std::shared_ptr<machine::Machine> machine = group_.machine();
     const Result<machine::Weight> weight = machine->scale()->weigh(yield, command, room);

@@ -22,9 +22,9 @@ class Group;
 // Invariants
 //  1. An admitted command fits on the leader and on a quorum, beside the earlier ones that their
 //     measurements do not include. A member that reports nothing counts as having room.
-//  2. Deletes leave room for their cleanup, and a cleanup leaves room to rewrite the files. Deletes
-//     may use half of the most room since the last compaction, and a cleanup at least that. So the
-//     first of them always has some room, however little there is.
+//  2. Deletes leave room for their cleanup, and a cleanup leaves room to rewrite the files. Between
+//     two compactions they may use half of the room that they have found, or more if that is large.
+//     So the first of them always has some room, however little there is.
 class Headroom {
  public:
   Headroom(Group& group, World& world, NodeLog& log) : group_(group), world_(world), log_(log) {}
@@ -71,6 +71,7 @@ class Headroom {
   Term term_;
   std::vector<Charge> charges_;
   std::uint64_t most_room_ = 0;  // since the last compaction
+  std::uint64_t charged_ = 0;    // the same
 };
 
 }  // namespace plumbline::replica

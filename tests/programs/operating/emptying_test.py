@@ -155,6 +155,16 @@ class Short(Case):
     def test_a_delete_that_does_not_fit_is_refused_with_what_would(self):
         self.check_large_deletes(70)
 
+    def test_space_that_others_have_taken_does_not_count_against_deletes(self):
+        with SmallStore("mvcc") as store:
+            mvcc = Mvcc(store.begin_on_volumes(300))
+            for taken_mib in (0, 200):
+                (store.path / "n1/other").write_bytes(bytes(taken_mib << 20))
+                store.await_uptime(1)
+                insist(mvcc.etcdctl, "put", PREFIX + "one", "v")
+                deleted = mvcc.etcdctl("del", "--prefix", PREFIX)
+                self.assertEqual(deleted.stdout.strip(), "1", deleted.stderr)
+
     def test_each_full_store_of_long_keys_is_emptied(self):
         for kind in STORES:
             self.check_emptying(kind, VOLUME_MIB[kind])

@@ -64,14 +64,9 @@ checker::Result<std::vector<Acceptance>> parse_acceptances(std::string_view text
   const auto refuse = [&](std::size_t line, std::string reason) {
     return checker::Problem{checker::Problem::Kind::kMalformed, file_name, line, std::move(reason)};
   };
-  if (text.find('\0') != std::string_view::npos)
-    return refuse(0, "has zero bytes, as a file in UTF-16 has; save it as UTF-8");
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
-  std::string lines(text);
-  if (lines.find('\n') == std::string::npos) std::ranges::replace(lines, '\r', '\n');
   std::vector<Acceptance> acceptances;
   std::size_t number = 0;
-  for (const std::string_view line : lines_of(lines)) {
+  for (const std::string_view line : lines_of(text)) {
     ++number;
     Acceptance one;
     std::istringstream(std::string(line)) >> one.identity >> one.until;

@@ -16,7 +16,8 @@ struct Acceptance {
   bool is_older_than_ledger = false;  // so the failure may have been fixed, and be back
 };
 
-// Each line has an identity, a date, and perhaps a reason. Lines that begin with # are comments.
+// `text` is UTF-8 with LF. Each line has an identity, a date, and perhaps a reason. Lines that
+// begin with # are comments.
 checker::Result<std::vector<Acceptance>> parse_acceptances(std::string_view text,
                                                            const std::string& file_name);
 

@@ -1,8 +1,8 @@
 #include "checker/formats/input_buffer.h"
 
+#include <cwchar>
 #include <ios>
-
-#include "checker/formats/unicode.h"
+#include <locale>
 
 namespace plumbline::checker {
 namespace {
@@ -56,27 +56,21 @@ void InputBuffer::detect_encoding() {
 
 void InputBuffer::decode_utf16() {
   undecoded_ += chunk_;
-  chunk_.clear();
-  const auto unit = [&](std::size_t at) {
-    const auto first = static_cast<unsigned char>(undecoded_[at]);
-    const auto second = static_cast<unsigned char>(undecoded_[at + 1]);
-    const bool little = encoding_ == Encoding::kUtf16Little;
-    return static_cast<std::uint32_t>(little ? second << 8 | first : first << 8 | second);
-  };
-  std::size_t at = 0;
-  for (; at + 1 < undecoded_.size(); at += 2) {
-    std::uint32_t code = unit(at);
-    if (is_first_half(code)) {
-      if (at + 3 >= undecoded_.size()) break;
-      const std::uint32_t second = unit(at + 2);
-      if (is_second_half(second)) {
-        code = 0x10000 + ((code - 0xd800) << 10) + (second - 0xdc00);
-        at += 2;
-      }
-    }
-    append_utf8(chunk_, code);
-  }
-  undecoded_.erase(0, at);
+  const std::size_t high = encoding_ == Encoding::kUtf16Little ? 1 : 0;
+  std::u16string units(undecoded_.size() / 2, u'\0');
+  for (std::size_t i = 0; i < units.size() * 2; ++i)
+    units[i / 2] |= static_cast<unsigned char>(undecoded_[i]) << (i % 2 == high ? 8 : 0);
+  std::u8string text(units.size() * 3, u8'\0');
+  std::mbstate_t state{};
+  const char16_t* read = nullptr;
+  char8_t* written = nullptr;
+  const auto result =
+      std::use_facet<std::codecvt<char16_t, char8_t, std::mbstate_t>>(std::locale::classic())
+          .out(state, units.data(), units.data() + units.size(), read, text.data(),
+               text.data() + text.size(), written);
+  if (result == std::codecvt_base::error) in_.setstate(std::ios::badbit);
+  chunk_.assign(text.data(), written);
+  undecoded_.erase(0, static_cast<std::size_t>(read - units.data()) * 2);
 }
 
 }  // namespace plumbline::checker

@@ -12,8 +12,11 @@ namespace plumbline {
 // Without spaces, tabs, line ends and no-break spaces at both ends.
 BytesView trimmed(BytesView text);
 
-// Splits at LF, CR LF or CR, and removes byte-order marks. The last line needs no end. Errors:
-// kInvalid for UTF-16; its detail continues a sentence that begins with the name of the file.
+// The text of a file in UTF-8 or UTF-16, as UTF-8 with LF for CR LF and CR, and without byte-order
+// marks. Errors: kInvalid; the detail continues a sentence that begins with the name of the file.
+Result<std::string> decode_typed_text(BytesView bytes);
+
+// The lines of that text. The last one needs no end.
 Result<std::vector<std::string>> split_typed_lines(BytesView text);
 
 // A line `NAME = VALUE  # comment` as `NAME=VALUE`. Empty if it has only a comment.

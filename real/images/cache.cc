@@ -7,11 +7,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cctype>
 #include <cerrno>
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
 #include <map>
+#include <string_view>
 #include <system_error>
 
 #include "nodes/base/json/json.h"
@@ -26,6 +28,11 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::int64_t kDocumentBytesMax = 4 << 20;
+// All names and documents of one archive, which stay in memory while it is listed.
+constexpr std::size_t kListingBytesMax = 64 << 20;
+// Tools write only a few small files, such as manifest.json, whose names are unlike a blob's.
+constexpr std::int64_t kOtherBytesMax = 4 << 20;
+constexpr std::int64_t kHeaderBytes = 512;
 
 void require_of_cache(bool is_done, const fs::path& path) {
   if (!is_done) throw std::system_error(errno, std::generic_category(), path.string());
@@ -72,17 +79,43 @@ class Workplace {
 
 std::string member_name(const fs::path& path) { return ("/" / path).lexically_normal(); }
 
-std::vector<ListedImage> list_archive(const fs::path& archive) {
+// A layer or a configuration has a digest in its name, or is a tar file.
+bool is_named_like_blob(const std::string& name) {
+  constexpr int kDigits = 64;
+  int digits = 0;
+  for (const unsigned char letter : name) {
+    digits = std::isxdigit(letter) != 0 ? digits + 1 : 0;
+    if (digits == kDigits) return true;
+  }
+  return name.ends_with(".tar") || name.ends_with(".tar.gz");
+}
+
+bool begins_like_json(std::string_view bytes) {
+  const std::size_t first = bytes.find_first_not_of("\xef\xbb\xbf \t\r\n");
+  return first != bytes.npos && (bytes[first] == '{' || bytes[first] == '[') &&
+         bytes.find('\0') == bytes.npos;
+}
+
+std::vector<ListedImage> list_archive(const fs::path& archive, bool is_named) {
   std::map<std::string, std::string> documents, links;
-  TarReader reader(archive, /*has_digest=*/false);
+  std::size_t kept_bytes = 0;
+  std::int64_t other_bytes = 0;
+  TarTotal total;
+  TarReader reader(archive, /*has_digest=*/false, total);
   while (const auto entry = reader.next()) {
-    const fs::path name = member_name(entry->path);
+    const std::string name = member_name(entry->path);
+    if (!is_named_like_blob(name)) other_bytes += kHeaderBytes + entry->size;
+    if (!is_named && other_bytes > kOtherBytesMax)
+      throw BadImage("it has more than 4 MiB of other files; if it is an image, give its path");
     if (!entry->target.empty()) {
-      links[name] = member_name((entry->is_hard_link ? "" : name.parent_path()) / entry->target);
+      const fs::path from = entry->is_hard_link ? fs::path() : fs::path(name).parent_path();
+      kept_bytes += name.size() + (links[name] = member_name(from / entry->target)).size();
     } else if (entry->size <= kDocumentBytesMax) {
-      std::string bytes = reader.read();
-      if (bytes.find('\0') == std::string::npos) documents[name] = std::move(bytes);
+      if (const std::string bytes = reader.read(); begins_like_json(bytes))
+        kept_bytes += name.size() + (documents[name] = bytes).size();
     }
+    if (kept_bytes > kListingBytesMax)
+      throw BadImage("it has more than 64 MiB of JSON and links", "save only the image");
   }
   // The old form of `docker save` has links for layers that are equal.
   const auto follow = [&](const std::string& path) {
@@ -111,7 +144,8 @@ std::map<std::string, fs::path> fetch_layers(const fs::path& source, const Liste
                                    : scratch / ("layer" + std::to_string(files.size())));
   }
   if (is_layout) return files;
-  TarReader reader(source, /*has_digest=*/false);
+  TarTotal total;
+  TarReader reader(source, /*has_digest=*/false, total);
   while (const auto entry = reader.next()) {
     if (const auto wanted = files.find(member_name(entry->path)); wanted != files.end())
       reader.copy_to(wanted->second);
@@ -125,7 +159,8 @@ void apply_verified(FileTree& tree, const fs::path& file, const std::string& nam
     if (!fs::is_regular_file(file)) throw BadImage("it is missing");
     if (tree.apply_layer(file) != digest) throw BadImage("it is damaged, and has another digest");
   } catch (const BadImage& bad) {
-    throw BadImage("the layer " + name.substr(name.starts_with('/') ? 1 : 0) + ": " + bad.cause);
+    throw BadImage("the layer " + name.substr(name.starts_with('/') ? 1 : 0) + ": " + bad.cause,
+                   bad.remedy);
   }
 }
 
@@ -167,7 +202,7 @@ fs::path Cache::place_of(const std::string& text, const char* suffix) const {
   return folder_ / (digest.substr(digest.find(':') + 1) + suffix);
 }
 
-std::vector<ListedImage> Cache::list(const fs::path& source) const {
+std::vector<ListedImage> Cache::list(const fs::path& source, bool is_named) const {
   if (fs::is_directory(source)) {
     const auto read = [&](const std::string& path) {
       return read_document(source.string() + member_name(path));
@@ -183,11 +218,21 @@ std::vector<ListedImage> Cache::list(const fs::path& source) const {
                                file.st_ctim.tv_sec, file.st_ctim.tv_nsec});
   const nlohmann::json known = parse_json_text(read_document(memo).value_or(""));
   if (known.contains(version)) return known.at(version);
-  std::vector<ListedImage> images = list_archive(source);
-  const Workplace work(memo);
-  write_document(work.folder / "list", dump_json(nlohmann::json{{version, images}}));
-  fs::rename(work.folder / "list", memo);
-  return images;
+  const std::string refused = "refused " + version;
+  if (!is_named && known.contains(refused)) throw BadImage(known.at(refused).get<std::string>());
+  const auto remember = [&](const std::string& key, const nlohmann::json& value) {
+    const Workplace work(memo);
+    write_document(work.folder / "list", dump_json(nlohmann::json::object({{key, value}})));
+    fs::rename(work.folder / "list", memo);
+  };
+  try {
+    std::vector<ListedImage> images = list_archive(source, is_named);
+    remember(version, images);
+    return images;
+  } catch (const BadImage& bad) {
+    remember(refused, bad.cause);
+    throw;
+  }
 }
 
 std::optional<Image> Cache::find(const std::string& configuration) const {
@@ -231,7 +276,7 @@ std::optional<Image> Cache::ask_engines(
     if (!run_to_file({engine, "save", name}, output))
       throw BadImage(std::string("`") + engine + " save " + name + "` has failed",
                      "run it to see why");
-    const ListedImage listed = choose(list_archive(output));
+    const ListedImage listed = choose(list_archive(output, /*is_named=*/true));
     Image image = unpack(output, listed);
     write_document(memo, listed.configuration);
     return image;

@@ -18,8 +18,9 @@ class Cache {
   Cache();
 
   // `source` is an archive, or the folder of a layout. The list of an archive is remembered until
-  // the file changes.
-  std::vector<ListedImage> list(const std::filesystem::path& source) const;
+  // the file changes. An archive that the user has not named may be anything, such as a backup, so
+  // it is refused as soon as it looks unlike an image.
+  std::vector<ListedImage> list(const std::filesystem::path& source, bool is_named) const;
   // Does nothing if the cache has the image. Returns it with its folder.
   Image unpack(const std::filesystem::path& source, const ListedImage& listed) const;
   // Takes a named image from Docker or Podman, if one of them is installed and has it. `choose`

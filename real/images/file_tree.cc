@@ -37,7 +37,7 @@ FileTree::FileTree(fs::path scratch) : scratch_(std::move(scratch)) {
 }
 
 std::string FileTree::apply_layer(const fs::path& file) {
-  TarReader reader(file, /*has_digest=*/true);
+  TarReader reader(file, /*has_digest=*/true, total_);
   names_.at("").layer = ++layer_;
   while (const auto entry = reader.next()) add(*entry, reader);
   return reader.finish_digest();

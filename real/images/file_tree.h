@@ -44,6 +44,7 @@ class FileTree {
 
   std::filesystem::path scratch_;
   std::map<std::string, Name> names_;  // as in FileTable
+  TarTotal total_;
   int layer_ = 0;
   std::uint64_t contents_ = 0;
 };

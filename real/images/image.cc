@@ -4,6 +4,7 @@
 #include <cctype>
 #include <filesystem>
 #include <map>
+#include <new>
 #include <set>
 #include <system_error>
 
@@ -71,6 +72,8 @@ auto reading(const fs::path& source, const Work& work) {
     throw BadImage(source.string() + ": " + bad.cause, bad.remedy);
   } catch (const nlohmann::json::exception& error) {
     throw BadImage(source.string() + ": it is damaged: " + error.what());
+  } catch (const std::bad_alloc&) {
+    throw BadImage(source.string() + ": it does not fit into the memory", "use a smaller image");
   }
 }
 
@@ -91,7 +94,8 @@ Result<Image> open_named(const Cache& cache, const std::string& name, const fs::
   std::string unreadable;
   for (const fs::path& source : sources_near(folder)) {
     try {
-      for (const ListedImage& image : reading(source, [&] { return cache.list(source); })) {
+      const auto list = [&] { return cache.list(source, /*is_named=*/false); };
+      for (const ListedImage& image : reading(source, list)) {
         if (images_named({image}, name).empty()) continue;
         all.push_back(image);
         sources.emplace(image.configuration, source);
@@ -135,7 +139,9 @@ Result<Image> open_image(const std::string& reference, const std::string& folder
       return failure(Errc::kNotFound, "there is no such file; make it with `docker save -o " +
                                           path.string() + " NAME`");
     const Cache cache;
-    return reading(path, [&] { return cache.unpack(path, choose_image(cache.list(path))); });
+    return reading(path, [&] {
+      return cache.unpack(path, choose_image(cache.list(path, /*is_named=*/true)));
+    });
   } catch (const BadImage& bad) {
     return failure(Errc::kInvalid, bad.cause + "; " + bad.remedy);
   } catch (const std::system_error& error) {

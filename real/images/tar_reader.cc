@@ -46,8 +46,9 @@ std::string digest_of(std::string_view bytes) {
   return finish_hash(hash);
 }
 
-TarReader::TarReader(const std::filesystem::path& file, bool has_digest)
-    : plain_(archive_read_new(), archive_read_free),
+TarReader::TarReader(const std::filesystem::path& file, bool has_digest, TarTotal& total)
+    : total_(total),
+      plain_(archive_read_new(), archive_read_free),
       tar_(archive_read_new(), archive_read_free),
       buffer_(kPieceBytes, '\0') {
   archive_read_support_format_tar(tar_.get());
@@ -82,6 +83,12 @@ long TarReader::read_plain(const void** bytes) {
   return static_cast<long>(size);
 }
 
+void TarReader::count_bytes(std::int64_t bytes) {
+  if (bytes > TarTotal::kBytesMax - total_.bytes)
+    throw BadImage("it unpacks to more than 64 GiB", "use a smaller image");
+  total_.bytes += std::max<std::int64_t>(bytes, 0);
+}
+
 void TarReader::refuse() const {
   const char* cause = archive_error_string(plain_.get());
   if (cause == nullptr) cause = archive_error_string(tar_.get());
@@ -94,6 +101,9 @@ std::optional<TarEntry> TarReader::next() {
   if (result == ARCHIVE_EOF) return std::nullopt;
   // A name that is not ASCII gives a warning, and keeps its bytes.
   if (result != ARCHIVE_OK && result != ARCHIVE_WARN) refuse();
+  if (++total_.entries > TarTotal::kEntriesMax)
+    throw BadImage("it has more than 2,000,000 entries", "use a smaller image");
+  count_bytes(archive_entry_size(entry));
   constexpr std::int64_t kSecondsMax = INT64_MAX / seconds(1).ns - 1;
   const Duration modified =
       seconds(std::clamp<std::int64_t>(archive_entry_mtime(entry), 0, kSecondsMax)) +
@@ -129,7 +139,9 @@ void TarReader::copy_to(const std::filesystem::path& file) {
 
 std::string TarReader::finish_digest() {
   for (const void* bytes = nullptr; !has_ended_;) {
-    if (read_plain(&bytes) < 0) refuse();
+    const long size = read_plain(&bytes);
+    if (size < 0) refuse();
+    count_bytes(size);
   }
   return finish_hash(hash_);
 }

@@ -2,6 +2,7 @@
 
 #include <nettle/sha2.h>
 
+#include <cstdint>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -35,11 +36,22 @@ struct TarEntry {
   bool is_hard_link;
 };
 
+// What has been read of one archive, or of all layers of one image. Both have the same limits.
+struct TarTotal {
+  static constexpr std::int64_t kBytesMax = std::int64_t{64} << 30;
+  static constexpr std::int64_t kEntriesMax = 2'000'000;
+
+  std::int64_t bytes = 0;  // without compression
+  std::int64_t entries = 0;
+};
+
 // Reads a tar file once, also a compressed one. All functions throw.
 class TarReader {
  public:
-  // Without `has_digest`, the reader can seek past the entries that nobody reads.
-  TarReader(const std::filesystem::path& file, bool has_digest);
+  // Without `has_digest`, the reader can seek past the entries that nobody reads. An entry
+  // that takes `total` over a limit is refused before its bytes are read.
+  // REQUIRES: `total` outlives this.
+  TarReader(const std::filesystem::path& file, bool has_digest, TarTotal& total);
   TarReader(const TarReader&) = delete;
   TarReader& operator=(const TarReader&) = delete;
 
@@ -54,8 +66,10 @@ class TarReader {
   using Archive = std::unique_ptr<archive, int (*)(archive*)>;
 
   long read_plain(const void** bytes);
+  void count_bytes(std::int64_t bytes);
   [[noreturn]] void refuse() const;
 
+  TarTotal& total_;
   Archive plain_;  // the file without its compression, which `tar_` reads for a digest
   Archive tar_;
   bool has_ended_ = false;

@@ -9,6 +9,7 @@
 #include "checker/history/whole_file.h"
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
+#include "nodes/base/typed_text.h"
 #include "reports/campaign_records.h"
 #include "reports/sufficiency.h"
 #include "reports/suite_formats.h"
@@ -190,7 +191,10 @@ Result<ReportContext> prepare_reports(const Program& program, const ReportArgume
           fs::exists(arguments.accept, error) ? "" : "; create the file, which may be empty";
       return Error{Errc::kInvalid, "--accept " + text.problem().text() + advice};
     }
-    auto acceptances = reports::parse_acceptances(text.value(), arguments.accept);
+    const Result<std::string> decoded = decode_typed_text(text.value());
+    if (!decoded)
+      return Error{Errc::kInvalid, "--accept " + arguments.accept + " " + decoded.error().detail};
+    auto acceptances = reports::parse_acceptances(*decoded, arguments.accept);
     if (!acceptances) return Error{Errc::kInvalid, acceptances.problem().text()};
     context.acceptances = std::move(acceptances.value());
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -10,8 +11,12 @@ namespace plumbline::compose {
 // By its ending, or by its services if it is JSON.
 bool is_compose_file(const std::string& path);
 
-// The file as JSON. Unless it is that already, Compose resolves it, with these variables added to
-// ours. Errors: kInvalid, with a line that begins with the path.
+// The file, and after it the override file beside it that `docker compose up` would merge. Only a
+// file with one of Compose's default names has one.
+std::vector<std::filesystem::path> with_override_file(const std::filesystem::path& path);
+
+// These files as JSON. Unless they are that already, Compose resolves them, with these variables
+// added to ours. Errors: kInvalid, with a line that begins with the path.
 Result<std::string> read_config(const std::string& path, const std::vector<std::string>& variables);
 
 }  // namespace plumbline::compose

@@ -4,7 +4,9 @@
 #include <filesystem>
 #include <fstream>
 #include <sstream>
+#include <utility>
 
+#include "nodes/base/typed_text.h"
 #include "real/inputs/variables.h"
 
 namespace plumbline::programs {
@@ -24,8 +26,8 @@ void move_named(const std::filesystem::path& file, std::vector<std::string>& fro
   std::error_code error;
   if (from.empty() || file_size(file, error) > kSearchedBytesMax) return;
   std::string text = (std::ostringstream() << std::ifstream(file, std::ios::binary).rdbuf()).str();
+  if (Result<std::string> decoded = decode_typed_text(text)) text = std::move(*decoded);
   const bool is_compiled = text.find('\0') != std::string::npos;
-  std::erase(text, '\0');  // of UTF-16
   const std::set<std::string> words = real::words_in(is_compiled ? "" : text, "_");
   std::erase_if(from, [&](const std::string& variable) {
     const std::string name = real::name_of_variable(variable);

@@ -188,8 +188,9 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
     server.file = std::move(*file);
   }
   server.hosts.host_folders = server.file.declared().host_folders;
-  if (!reading.text)
-    server.inputs[std::filesystem::path(path).lexically_normal()] = real::hash_input(path);
+  for (const std::filesystem::path& file : compose::with_override_file(path)) {
+    if (!reading.text) server.inputs[file.lexically_normal()] = real::hash_input(file);
+  }
   if (const Status placed = place_services(server); !placed)
     return Error{Errc::kInvalid, path + " " + placed.error().detail};
   return server;

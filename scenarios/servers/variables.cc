@@ -8,9 +8,11 @@
 #include <map>
 #include <set>
 
+#include "nodes/base/typed_text.h"
 #include "real/harness/node_process.h"
 #include "real/harness/server/server_file.h"
 #include "real/inputs/variables.h"
+#include "scenarios/compose/config.h"
 #include "scenarios/programs/settle.h"
 #include "scenarios/run/checkout.h"
 #include "sim/supervisor/environment.h"
@@ -29,15 +31,15 @@ std::string source_in(const fs::path& path) {
   std::error_code missing;
   if (fs::file_size(path, missing) > 1 << 20) return {};
   std::ifstream file(path, std::ios::binary);
-  std::string text(std::istreambuf_iterator<char>(file), {});
-  std::erase(text, '\0');  // of UTF-16
-  return text.starts_with("\177ELF") ? "" : text;
+  const Result<std::string> text =
+      decode_typed_text(std::string(std::istreambuf_iterator<char>(file), {}));
+  return !text || text->starts_with("\177ELF") ? "" : *text;
 }
 
 std::string text_with_named_files(const fs::path& script) {
   constexpr std::string_view kHere = "HERE/";
   std::string all;
-  std::vector<fs::path> files = {script};
+  std::vector<fs::path> files = compose::with_override_file(script);
   for (std::size_t i = 0; i < files.size(); ++i) {
     std::string text = source_in(files[i]);
     all += text + "\n";

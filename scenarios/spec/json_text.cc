@@ -86,11 +86,11 @@ Result<Json> parse_json(std::string_view text, std::string_view origin) {
   const auto refuse = [&](const std::string& why) {
     return Error{Errc::kInvalid, std::string(origin) + ": " + why};
   };
-  if (const auto first = split_typed_lines(text.substr(0, 2)); !first)
-    return refuse(first.error().detail);
+  const Result<std::string> decoded = decode_typed_text(text);
+  if (!decoded) return refuse(decoded.error().detail);
   KeyWatch watch;
   try {
-    Json json = parse_json_or_throw<Json>(text, std::ref(watch));
+    Json json = parse_json_or_throw<Json>(*decoded, std::ref(watch));
     if (watch.repeated().empty()) return json;
   } catch (const Json::exception& error) {
     return refuse(said(error));

@@ -51,6 +51,8 @@ if(TARGET network_http2)
   plumbline_fuzzer(compose SOURCES compose.cc ../../scenarios/compose/project.cc
     ../../real/harness/server/service.cc ../../real/command_line/go_duration.cc DEPS nodes_base)
   target_link_libraries(fuzz_compose PRIVATE nodes_json)
+  plumbline_fuzzer(first_line SOURCES first_line.cc ../../real/harness/server/interpreter.cc
+    DEPS nodes_base)
   plumbline_fuzzer(image SOURCES image.cc DEPS real_images)
   target_link_libraries(fuzz_image PRIVATE nodes_json)
   plumbline_fuzzer(restored SOURCES restored.cc DEPS nodes_etcd)

@@ -75,7 +75,7 @@ class Mistakes(Case):
     def test_in_the_file(self):
         self.assertIn("must define ready() client()", self.refusal("start() { true; }"))
         self.assertIn("is no script of sh", self.refusal("start() {"))
-        self.assertIn("UTF-16", self.refusal(self.IDLE, encoding="utf-16"))
+        self.assertIn("must define client()", self.refusal(self.IDLE, encoding="utf-16"))
         self.assertIn("serializable", self.refusal(self.IDLE, "--level=serialisable"))
         self.assertIn("no-such-server: not found", self.refusal(
             "start() { no-such-server; }\nready() { false; }\nclient() { true; }"))

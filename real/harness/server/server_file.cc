@@ -123,7 +123,8 @@ TMPDIR=$top/tmp DATA=$top/data 7>&1 >&2 )" +
   is_inspected_ = true;
   if (output) return read_inspection(*output);
   if (output.error().code == Errc::kUnsupported) return output.error();
-  return Error{Errc::kInvalid, "is no script of sh: " + output.error().detail};
+  return Error{Errc::kInvalid,
+               "is no script of " + interpreter_.name + ": " + output.error().detail};
 }
 
 Status ServerFile::read_inspection(const std::string& output) {
@@ -203,6 +204,9 @@ Result<ServerFile> ServerFile::read_with(const std::string& path, const Reading&
   for (const std::string& line : *lines) file.text_ += line + "\n";
   if (file.text_.size() > kServerFileBytesMax)
     return Error{Errc::kInvalid, path + " has more than 24 KiB; move its client to another file"};
+  const Result<Interpreter> interpreter = interpreter_of(file.text_);
+  if (!interpreter) return Error{Errc::kInvalid, path + " " + interpreter.error().detail};
+  file.interpreter_ = *interpreter;
   if (const Status known = file.inspect(reading); !known)
     return Error{Errc::kInvalid, path + " " + known.error().detail};
   std::string missing;
@@ -298,6 +302,14 @@ std::string ServerFile::given_variables() const {
   return text;
 }
 
+// kShell finds the interpreter on the host that runs it, and reports one that is missing there.
+std::vector<std::string> ServerFile::for_interpreter(const std::string& script) const {
+  if (interpreter_.words.empty()) return {"-ec", script, path_};
+  std::string line = "exec";
+  for (const std::string& word : interpreter_.words) line += " " + quote_for_shell(word);
+  return {"-c", line + R"( -ec "$1" "$0")", path_, script};
+}
+
 // The variables are in the first line, so that the shell's messages have the lines of the file.
 std::vector<std::string> ServerFile::arguments(const std::vector<scenarios::Server>& servers,
                                                NodeId node, const std::string& commands) const {
@@ -312,14 +324,12 @@ std::vector<std::string> ServerFile::arguments(const std::vector<scenarios::Serv
   const std::uint16_t port = scenarios::address_of(node, servers).port;
   const std::string of_target = has_targets_ && port != 0 ? " PORT=" + std::to_string(port) : "";
   if (services_.empty())
-    return {"-ec", variables + of_target + "; setup() { :; }; " + text_ + commands, path_};
+    return for_interpreter(variables + of_target + "; setup() { :; }; " + text_ + commands);
   // An alias leaves the calls within the script alone, so start_db may call start.
   const std::string name = name_of(node);
-  return {"-ec",
-          variables + " NODE_NAME=" + name +
-              "; setup() { :; }; ready() { :; }; leader() { false; }; " + text_ +
-              (aliases_.contains(name) ? aliases_.at(name) : "") + commands,
-          path_};
+  return for_interpreter(variables + " NODE_NAME=" + name +
+                         "; setup() { :; }; ready() { :; }; leader() { false; }; " + text_ +
+                         (aliases_.contains(name) ? aliases_.at(name) : "") + commands);
 }
 
 }  // namespace plumbline::harness

@@ -10,6 +10,7 @@
 
 #include "real/harness/process_tree.h"
 #include "real/harness/server/declarations.h"
+#include "real/harness/server/interpreter.h"
 #include "real/harness/server/service.h"
 #include "real/inputs/variables.h"
 #include "scenarios/workload/workload.h"
@@ -55,7 +56,8 @@ class ServerFile {
   ChildOptions commands_on(const std::vector<scenarios::Server>& servers, NodeId node,
                            const std::string& commands) const;
 
-  // For kShell: runs `commands` with the functions of the file and the variables of one node.
+  // For kShell: runs `commands` with the functions of the file and the variables of one node, in
+  // the shell of the file's first line.
   std::vector<std::string> arguments(const std::vector<scenarios::Server>& servers, NodeId node,
                                      const std::string& commands) const;
   bool knows_leader() const { return defines("leader"); }
@@ -81,9 +83,11 @@ class ServerFile {
   Status read_inspection(const std::string& output);
   std::vector<std::string> variables_of_nodes() const;
   Status name_nodes(const std::map<std::string, std::string>& values);
+  std::vector<std::string> for_interpreter(const std::string& script) const;
 
   std::string path_;
   std::string text_;
+  Interpreter interpreter_;
   std::string variables_;  // each after a blank, and quoted
   bool is_inspected_ = false;
   std::set<std::string> functions_;

@@ -92,6 +92,9 @@ TEST(Load, ByteOrderMarksAndUtf16AreRead) {
   EXPECT_EQ(lines_of(before + face + utf16("}]", true, false)),
             Told{"c0 write(, \"\xf0\x9f\x98\x80\") [1..] unknown"});
   EXPECT_NE(problem_of(before + face.substr(0, 4)), "no problem");
+  // Half of a character must not end the history in silence.
+  const std::string line = utf16(edn, true, true);
+  EXPECT_NE(problem_of(line + face.substr(4, 2) + line.substr(2)), "no problem");
 }
 
 TEST(Load, WhatIsBesideTheHistoryIsNamed) {

@@ -258,7 +258,7 @@ class Compose(WithImage):
         (self.folder / "compose.json").write_text(text, "utf-8-sig")
         self.run_project()
         (self.folder / "compose.json").write_text(text, "utf-16")
-        self.assertIn("UTF-16", self.sim("compose.json", code=USAGE))
+        self.run_project()
 
 
 class WithExample(Case):

@@ -262,9 +262,9 @@ class Flags(Case):
 
     def test_wrong_values_are_refused(self):
         (self.place.path / "empty").touch()
-        (self.place.path / "wide").write_text("0123456789abcdef", encoding="utf-16")
+        (self.place.path / "wide").write_text("0123456789abcdef", encoding="utf-32")
         for name, reason in [("missing", "cannot be read"), ("", "cannot be read"),
-                             ("empty", "16"), ("wide", "UTF-16")]:
+                             ("empty", "16"), ("wide", "save it as UTF-8")]:
             self.assert_refused(["--admin-token-file", name], reason)
         for origin in ("*", "example.org", "https://example.org/page"):
             self.assert_refused(["--allow-origin", origin], "is no origin")

@@ -157,7 +157,7 @@ class WithHistory(EachStore):
                               (gzip.compress(good), "gzip"),
                               (good + b'{"key": "k", "value": 1}', "value must be a JSON string"),
                               (good + b'{"key": "k", "vaule": ""}', "unexpected member vaule"),
-                              (good.decode().encode("utf-16"), "UTF-16")):
+                              (good.decode().encode("utf-32"), "save it as UTF-8")):
             self.assertIn(message, self.ctl("import", "-", input=data, code=2))
         for wrong in ({"value": "v" * 9_000_000}, {"value": "", "ttl": 10**17}):
             data = good + json.dumps({"key": "bad/2"} | wrong).encode()

@@ -10,13 +10,14 @@ from support.growing_store import SECRET, Store
 def variants(*lines):
     for mark, end, last in (("", "\n", ""), ("\ufeff", "\r\n", "\r\n  \r\n"), ("", " \r", "\r")):
         yield (mark + end.join(lines) + last).encode()
+    yield "\r\n".join(lines).encode("utf-16")
 
 
 class TypedFiles(unittest.TestCase):
     def each(self, store, name, lines, refuse):
-        """Writes each variant. `refuse` returns what the program prints for one in UTF-16."""
-        (store.path / name).write_text("\n".join(lines), "utf-16")
-        self.assertIn("is UTF-16; save it as UTF-8", refuse())
+        """Writes each variant. `refuse` returns what the program prints for one in UTF-32."""
+        (store.path / name).write_text("\n".join(lines), "utf-32")
+        self.assertIn("is neither UTF-8 nor UTF-16; save it as UTF-8", refuse())
         for content in variants(*lines):
             (store.path / name).write_bytes(content)
             yield content

@@ -220,4 +220,37 @@ class Names(Opening):
         self.assertEqual(log.read_text().splitlines(), [inspect, "save db:16", inspect])
 
 
+class Limits(Opening):
+    @staticmethod
+    def header(name, size):
+        return entry(name, size=size)[0].tobuf(tarfile.GNU_FORMAT)
+
+    def test_the_search_for_a_name_leaves_a_backup_early(self):
+        # Its second half is missing, so a reader that goes on finds it damaged.
+        logs = tar(*(entry(f"logs/{n}.json", b"[]\n" * 2**18) for n in range(20)))
+        self.put("logs.tar.gz", gzip.compress(logs[:len(logs) // 2], 1))
+        self.assert_refused("db", "logs.tar.gz: it has more than 4 MiB of other files")
+        self.assert_refused("logs.tar.gz", "is damaged")
+        self.put("images/db.tar", saved([HELLO], ["db:latest"]))
+        self.assertEqual(list(self.files("db")), ["hello"])
+
+    def test_an_image_with_other_files_opens_by_its_path(self):
+        self.put("db.tar", tar(entry("notes", b"x" * 2**23))[:512 + 2**23]
+                 + saved([HELLO], ["db:latest"]))
+        self.assert_refused("db", "if it is an image, give its path")
+        self.assertEqual(list(self.files("db.tar")), ["hello"])
+
+    def test_the_documents_of_an_archive_have_a_limit(self):
+        text = b"[" + b" " * (2**22 - 2) + b"]"
+        self.put("many.tar", tar(*(entry(f"{n:064}", text) for n in range(17))))
+        self.assert_refused("many.tar", "more than 64 MiB of JSON")
+        self.assert_refused("db", "many.tar", "more than 64 MiB of JSON")
+
+    def test_all_layers_together_have_a_limit(self):
+        almost = self.header("zeros", 2**36 - 2)
+        self.assert_refused(self.put("one.tar", saved([almost])), "is damaged")
+        self.assert_refused(self.put("one.tar", saved([HELLO, almost])),
+                            "1/layer.tar: it unpacks to more than 64 GiB; use a smaller image")
+
+
 main("open_image")

@@ -46,6 +46,9 @@ Result<std::optional<BinlogFollower>> read_earlier_output(const std::string& pat
   bool has_lines = false;
   std::string text;
   for (std::uint64_t number = 1; std::getline(input, text); ++number) {
+    // This file has no limit, so it is read by lines, which would cut the characters of UTF-16.
+    if (text.find('\0') != std::string::npos)
+      return Error{Errc::kInvalid, path + " has zero bytes, as UTF-16 has; save it as UTF-8"};
     const auto lines = split_typed_lines(text);
     if (!lines) return Error{Errc::kInvalid, path + " " + lines.error().detail};
     for (const std::string& line : *lines) {

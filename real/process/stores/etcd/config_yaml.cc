@@ -14,6 +14,7 @@
 #include "nodes/base/lower_case.h"
 #include "nodes/base/nearest.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/base/typed_text.h"
 #include "nodes/base/utf8.h"
 #include "real/process/stores/etcd/etcd_settings.h"
 
@@ -166,8 +167,9 @@ Result<ConfigFlags> parse_etcd_config(std::string text) {
 }
 
 Result<ConfigFlags> parse_etcd_config(std::string text, ConfigLines& lines) {
-  // yaml-cpp knows UTF-16 and CR LF, but no line that ends with CR alone.
-  if (text.find('\n') == text.npos) std::ranges::replace(text, '\r', '\n');
+  Result<std::string> decoded = decode_typed_text(text);
+  if (!decoded) return Error{Errc::kInvalid, "it " + decoded.error().detail};
+  text = std::move(*decoded);
   ConfigFlags flags;
   try {
     int merges = 0;

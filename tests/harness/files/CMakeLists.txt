@@ -1,0 +1,2 @@
+plumbline_script(files $<TARGET_FILE:plumbline> NAME harness_files
+  CASES FirstLine Overrides Encodings)

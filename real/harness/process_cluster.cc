@@ -11,6 +11,7 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "nodes/world/address.h"
+#include "real/harness/hosts/host_folders.h"
 #include "real/harness/launch_command.h"
 #include "real/harness/leader_file.h"
 #include "real/harness/log_tail.h"
@@ -19,6 +20,7 @@
 #include "real/harness/server/script_phases.h"
 #include "real/harness/server/script_run.h"
 #include "real/harness/text_log.h"
+#include "real/inputs/variables.h"
 #include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
@@ -50,9 +52,11 @@ ProcessCluster::ProcessCluster(real::EventLoop& loop, const Scenario& scenario,
       options_(std::move(options)),
       random_(options_.seed),
       timetable_(loop),
-      recorder_([this] { return timetable_.now(); }) {
+      recorder_([this] { return timetable_.now(); }),
+      records_(options_.on_hosts ? folder_of_hosts() : "") {
   script_clients_.commands = real_commands(
-      &loop, [this](NodeId host, ChildOptions& command) { place_command(host, command); });
+      &loop, [this](NodeId host, ChildOptions& command) { place_command(host, command); },
+      [this](const std::string& log) { return records_.variables_for(log, timetable_.now()); });
 }
 
 ProcessCluster::~ProcessCluster() { end_processes(); }
@@ -216,8 +220,7 @@ Status ProcessCluster::start_nodes(Duration limit) {
   if (const Status observed = is_foreign() ? observe() : Status(); !observed) return observed;
   if (script_ != nullptr) begin_script_run(limit);
   for (const NodeId node : first) {
-    if (script_ != nullptr) process(node).set_variables(script_->variables_of(node));
-    if (const Status started = process(node).start(); !started) return started;
+    if (const Status started = start_process(node); !started) return started;
   }
   for (const TrueTime until = now() + limit;;) {
     if (options_.interrupted && options_.interrupted())
@@ -232,6 +235,14 @@ Status ProcessCluster::start_nodes(Duration limit) {
     }
     loop_.run_until([] { return false; }, kReadyPoll);
   }
+}
+
+Status ProcessCluster::start_process(NodeId node) {
+  if (is_up(node)) return {};
+  std::vector<std::string> variables = records_.variables_for(process(node).log(), now());
+  if (script_ != nullptr) variables = real::overridden(variables, script_->variables_of(node));
+  process(node).set_variables(std::move(variables));
+  return process(node).start();
 }
 
 // The store of `sibling-disk` has had a run of its own before.
@@ -501,9 +512,8 @@ void ProcessCluster::start(NodeId node) {
   if (script_ != nullptr && !is_up(node)) {
     report_exit(node);
     script_run_->note_restart(node);
-    process(node).set_variables(script_->variables_of(node));
   }
-  const Status started = process(node).start();
+  const Status started = start_process(node);
   PLUMB_ASSERT(started.ok(), started.error().message());
 }
 

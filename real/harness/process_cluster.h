@@ -12,6 +12,7 @@
 #include "nodes/fiber/fiber.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/loop.h"
+#include "real/harness/command_records.h"
 #include "real/harness/link_proxy.h"
 #include "real/harness/peer_gate.h"
 #include "real/harness/server/client_process.h"
@@ -118,6 +119,7 @@ class ProcessCluster : public scenarios::Cluster {
 
   real::EventLoop& loop() { return loop_; }
   scenarios::Recorder& recorder() { return recorder_; }
+  CommandRecords& records() { return records_; }
   const std::vector<client::Server>& servers() const { return servers_; }
   const std::vector<scenarios::ClientSlot>& clients() const { return slots_; }
   const std::vector<scenarios::FaultPeriod>& fault_periods() const { return periods_; }
@@ -220,6 +222,7 @@ class ProcessCluster : public scenarios::Cluster {
   void begin_script_run(Duration start_within);
   void follow_script();
   void report_exit(NodeId node);
+  Status start_process(NodeId node);
   void start_client(scenarios::ClientSlot& slot);
   std::string directory_of(const std::string& name) const {
     return options_.directory + "/" + name;
@@ -231,6 +234,7 @@ class ProcessCluster : public scenarios::Cluster {
   KeyedRandom random_;
   Timetable timetable_;
   scenarios::Recorder recorder_;
+  CommandRecords records_;
   ScriptClients script_clients_{loop_};
   ScriptObserver* script_ = nullptr;
   trace::NullSink silent_;

@@ -10,6 +10,7 @@
 #include "real/harness/log_tail.h"
 #include "real/harness/process_tree.h"
 #include "real/harness/server/client_pipes.h"
+#include "real/inputs/variables.h"
 
 namespace plumbline::harness {
 namespace {
@@ -68,12 +69,15 @@ class RealCommand final : public Command {
 
 class RealCommands final : public Commands {
  public:
-  RealCommands(real::EventLoop* loop, PlaceOnHost place) : loop_(loop), place_(std::move(place)) {}
+  RealCommands(real::EventLoop* loop, PlaceOnHost place, VariablesForLog variables)
+      : loop_(loop), place_(std::move(place)), variables_(std::move(variables)) {}
 
   std::unique_ptr<Command> start(std::optional<NodeId> host, ChildOptions options,
                                  Lines lines) override {
     PLUMB_ASSERT((!host || place_) && (lines == Lines::kLogged || loop_ != nullptr));
     if (host) place_(*host, options);
+    if (variables_)
+      options.environment = real::overridden(options.environment, variables_(options.output));
     keepers_.remove_if([](const auto& keeper) { return has_result(keeper); });
     Result<std::unique_ptr<ClientPipes>> pipes = std::unique_ptr<ClientPipes>();
     if (lines == Lines::kExchanged) pipes = ClientPipes::open(*loop_, options);
@@ -102,13 +106,15 @@ class RealCommands final : public Commands {
  private:
   real::EventLoop* const loop_;
   const PlaceOnHost place_;
+  const VariablesForLog variables_;
   std::list<std::future<void>> keepers_;
 };
 
 }  // namespace
 
-std::shared_ptr<Commands> real_commands(real::EventLoop* loop, PlaceOnHost place) {
-  return std::make_shared<RealCommands>(loop, std::move(place));
+std::shared_ptr<Commands> real_commands(real::EventLoop* loop, PlaceOnHost place,
+                                        VariablesForLog variables) {
+  return std::make_shared<RealCommands>(loop, std::move(place), std::move(variables));
 }
 
 }  // namespace plumbline::harness

@@ -74,7 +74,8 @@ Status RealRun::run(UniqueFunction<bool()> interrupted,
   ended_ = cluster_->now();
   nodes_at_end_ = cluster_->describe_nodes();
   cluster_->stop_clients();
-  const Status done = cluster_->finish();
+  Status done = cluster_->records().finish(ended_);
+  if (const Status finished_hosts = cluster_->finish(); done) done = finished_hosts;
   logs_.note_end();
   logs_.follow(ended_);
   if (script_ == nullptr) return done;
@@ -170,6 +171,7 @@ void RealRun::watch() {
       idle_since_ = cluster_->now();
   }
   logs_.follow(cluster_->now());
+  cluster_->records().follow(cluster_->now());
   write_roles();
   if (const std::optional<NodeId> leader = cluster_->leader()) {
     leader_changes_ += leader_ && leader_ != leader ? 1 : 0;

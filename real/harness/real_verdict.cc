@@ -8,6 +8,7 @@
 #include "real/harness/real_run.h"
 #include "real/harness/server/script_phases.h"
 #include "real/harness/server/script_run.h"
+#include "scenarios/run/assertion_verdict.h"
 #include "scenarios/run/check_options.h"
 #include "scenarios/run/first_writes.h"
 
@@ -27,11 +28,15 @@ RunResult RealRun::judge() const {
   const auto options = scenarios::check_options(scenario_, healed_at_, options_.system->check);
   if (script_ == nullptr) {
     judge_store(options, result);
-    return result;
+  } else {
+    script_->judge(options, own_reports_, interrupted_, result);
+    if (result.verdict == RunVerdict::kLiveness && !must_recover_)
+      result.verdict = RunVerdict::kIndeterminate;
   }
-  script_->judge(options, own_reports_, interrupted_, result);
-  if (result.verdict == RunVerdict::kLiveness && !must_recover_)
-    result.verdict = RunVerdict::kIndeterminate;
+  const assertions::Tally& tally = cluster_->records().tally();
+  result.assertions = tally.results();
+  tally.add_doubts(result);
+  scenarios::judge_assertions(scenario_, "", result);
   return result;
 }
 

@@ -18,7 +18,7 @@ struct Assertion {
   bool is_hit = true;  // otherwise the record only declares the assertion
   bool condition = false;
   std::string location = {};  // "main.go:12"; may be empty
-  std::string details = {};   // JSON, perhaps cut short; may be empty
+  std::string details = {};   // as a rule JSON; perhaps cut short, or empty
 
   // Whether this record fails its run.
   bool fails() const {
@@ -40,6 +40,12 @@ struct Malformed {
 
 using Record = std::variant<Assertion, SetupComplete, StopFaults, OtherEvent, Malformed>;
 
+// Details never decide what a record is: they may be no JSON, or may be cut short.
 Record parse_record(std::string_view line);
+
+// Whether the line is a failed assertion, or is malformed and may have been meant as one.
+bool may_be_failure(std::string_view line);
+// For such a line: `the failed assertion "x" (details: 7)`, without control characters.
+std::string describe_failure(std::string_view line);
 
 }  // namespace plumbline::assertions

@@ -8,6 +8,7 @@
 #include "nodes/fiber/fiber.h"
 #include "reports/text.h"
 #include "scenarios/run/assertion_verdict.h"
+#include "sim/world.h"
 
 namespace plumbline::assertions {
 namespace {
@@ -19,6 +20,7 @@ constexpr trace::Kind kFails{"assertion.fails", "{a:name} fails the assertion \"
 constexpr trace::Kind kEvent{"record.event", "{a:name} reports {b:name}"};
 
 constexpr std::size_t kAssertionsMax = 10'000;
+constexpr std::size_t kFurtherFailedMax = 100;
 constexpr std::size_t kDoubtsMax = 5;
 constexpr std::size_t kShownLettersMax = 200;
 
@@ -27,6 +29,11 @@ const char* kind_of(const Assertion& assertion) {
   if (assertion.type == kSometimes) return "sometimes";
   if (assertion.type == kAlways) return assertion.must_hit ? "always" : "always-or-unreachable";
   return assertion.must_hit ? "reachable" : "unreachable";
+}
+
+bool does_hold(const Assertion& assertion) {
+  return !assertion.fails() &&
+         (assertion.condition || assertion.type == Assertion::Type::kReachability);
 }
 
 std::string sentence_of(const std::string& host, const Assertion& assertion, TrueTime at) {
@@ -49,26 +56,37 @@ std::string name_of_event(const Record& record) {
 
 Record Tally::take(NodeId host, std::string_view line) {
   Record record = parse_record(line);
-  const std::string name = simulation_.name(host);
+  const std::string name = simulation_->name(host);
   if (const auto* const assertion = std::get_if<Assertion>(&record)) {
     if (count(name, *assertion, hash_bytes(line)))
       marks::may_stall(Yield::never(), assertion->id);  // a fault may wait for it
     return record;
   }
-  sim::TraceRecorder& trace = simulation_.trace();
-  simulation_.tell(kEvent, trace.name(name), trace.name(name_of_event(record)), hash_bytes(line));
-  if (const auto* const malformed = std::get_if<Malformed>(&record)) {
-    note_doubt(name + " wrote a malformed record: " + malformed->problem +
-                   "; the line is: " + reports::plain(reports::shortened(line, kShownLettersMax)),
-               line.find("antithesis_assert") != std::string_view::npos);
-  }
+  sim::TraceRecorder& trace = simulation_->trace();
+  simulation_->tell(kEvent, trace.name(name), trace.name(name_of_event(record)), hash_bytes(line));
+  note_malformed(name, record, line);
   return record;
 }
 
-bool Tally::count(const std::string& host, const Assertion& assertion, std::uint64_t hash) {
+void Tally::take(const std::string& host, std::string_view line, TrueTime at) {
+  const Record record = parse_record(line);
+  if (const auto* const assertion = std::get_if<Assertion>(&record)) add(host, *assertion, at, 0);
+  note_malformed(host, record, line);
+}
+
+void Tally::note_malformed(const std::string& host, const Record& record, std::string_view line) {
+  if (const auto* const malformed = std::get_if<Malformed>(&record)) {
+    note_doubt(host + " wrote a malformed record: " + malformed->problem +
+                   "; the line is: " + reports::plain(reports::shortened(line, kShownLettersMax)),
+               may_be_failure(line));
+  }
+}
+
+bool Tally::add(const std::string& host, const Assertion& assertion, TrueTime at,
+                std::uint64_t event) {
   const std::pair<std::string, std::string> key(assertion.id, kind_of(assertion));
   if (!places_.contains(key)) {
-    if (places_.size() == kAssertionsMax) {
+    if (places_.size() >= kAssertionsMax + (assertion.fails() ? kFurtherFailedMax : 0)) {
       note_doubt(R"(the run has more than 10,000 assertions; move the values from their )"
                  R"("id" to their "details")",
                  assertion.fails());
@@ -79,21 +97,25 @@ bool Tally::count(const std::string& host, const Assertion& assertion, std::uint
   }
   if (!assertion.is_hit) return false;  // each start of a program repeats its whole catalog
   scenarios::AssertionResult& result = results_[places_.at(key)];
-  const bool holds = !assertion.fails() &&
-                     (assertion.condition || assertion.type == Assertion::Type::kReachability);
   result.was_reached = true;
-  result.has_held = result.has_held || holds;
+  result.has_held = result.has_held || does_hold(assertion);
   if (assertion.fails() && !result.failure) {
     result.failure = {.property = scenarios::kAssertionProperty,
-                      .sentence = sentence_of(host, assertion, simulation_.now()),
-                      .at = simulation_.now(),
-                      .event = simulation_.events(),
+                      .sentence = sentence_of(host, assertion, at),
+                      .at = at,
+                      .event = event,
                       .cause = assertion.id};
   }
-  sim::TraceRecorder& trace = simulation_.trace();
+  return true;
+}
+
+bool Tally::count(const std::string& host, const Assertion& assertion, std::uint64_t hash) {
+  if (!add(host, assertion, simulation_->now(), simulation_->events())) return false;
+  const bool holds = does_hold(assertion);
+  sim::TraceRecorder& trace = simulation_->trace();
   const trace::Kind& unless_it_holds = assertion.fails() ? kFails : kMisses;
-  simulation_.tell(holds ? kHolds : unless_it_holds, trace.name(host), trace.name(assertion.id),
-                   hash);
+  simulation_->tell(holds ? kHolds : unless_it_holds, trace.name(host), trace.name(assertion.id),
+                    hash);
   return holds;
 }
 

@@ -8,19 +8,27 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/ids.h"
 #include "scenarios/assertions/record.h"
 #include "scenarios/run/run_result.h"
-#include "sim/world.h"
+
+namespace plumbline::sim {
+class Simulation;
+}
 
 namespace plumbline::assertions {
 
 // What the programs of one run have asserted. A failed assertion does not end the run.
 class Tally {
  public:
-  explicit Tally(sim::Simulation& simulation) : simulation_(simulation) {}
+  explicit Tally(sim::Simulation& simulation) : simulation_(&simulation) {}
+  // For a run on real processes, which has no trace.
+  Tally() = default;
 
   // Adds the line to the trace, and returns it parsed. REQUIRES: this is an event of the host.
   Record take(NodeId host, std::string_view line);
+  // The same without a simulation.
+  void take(const std::string& host, std::string_view line, TrueTime at);
   // Also for what the run itself asserts. `hash` goes to the trace. Returns whether it has held.
   bool count(const std::string& host, const Assertion& assertion, std::uint64_t hash = 0);
 
@@ -32,9 +40,12 @@ class Tally {
   std::string lines() const;
 
  private:
+  // Returns false for a declaration, and if the run has too many assertions.
+  bool add(const std::string& host, const Assertion& assertion, TrueTime at, std::uint64_t event);
+  void note_malformed(const std::string& host, const Record& record, std::string_view line);
   void note_doubt(const std::string& text, bool may_hide_failure);
 
-  sim::Simulation& simulation_;
+  sim::Simulation* simulation_ = nullptr;
   std::vector<scenarios::AssertionResult> results_;
   std::map<std::pair<std::string, std::string>, std::size_t> places_;  // by id and kind
   std::vector<std::string> doubts_;

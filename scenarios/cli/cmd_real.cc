@@ -370,6 +370,7 @@ Result<RealRequests> requests_of(const Program& program, const RealArguments& ar
     const std::string problem = is_from_options ? scenarios::problem_of(scenario) : "";
     if (!problem.empty())
       return Error{Errc::kInvalid, "the options give no valid scenario: " + problem};
+    scenario.name = setup.name_among_servers(arguments.out, scenario.name);
     requests.emplace_back(scenarios::draw_request(program.systems, scenario, seed),
                           FaultDemands{*skipped, required, setup});
   }

@@ -19,6 +19,7 @@
 #include "scenarios/cli/current_results.h"
 #include "scenarios/cli/fault_hints.h"
 #include "scenarios/cli/occasion.h"
+#include "scenarios/cli/other_programs.h"
 #include "scenarios/cli/outdated_results.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/possible_faults.h"
@@ -260,8 +261,7 @@ reports::CampaignRecord campaign_record(const Program& program, const SimArgumen
 // Adds the record to campaigns.jsonl, unless a repeated command has written it before.
 Status note_campaign(const std::string& out, reports::CampaignRecord record) {
   const fs::path path = fs::path(out) / "campaigns.jsonl";
-  record.time =
-      reports::start_of(reports::parse_campaigns(reports::file_content(path).value_or("")));
+  record.time = reports::start_of(campaigns_in(out));
   if (record.time.empty()) record.time = current_time();
   const std::string line = reports::to_line(record);
   bool is_known = false;
@@ -314,6 +314,23 @@ Status run_campaign(CampaignOptions options, const TerminalOptions& terminal,
   return ran;
 }
 
+// The summary and the status are those of the command's own program. The files and the ledger also
+// have the results of other programs.
+Exit report_campaign(SimArguments arguments, const reports::CampaignRecord& record,
+                     const ReportContext& context) {
+  ReportContext own = context;
+  own.left_out = scenarios_of_other_programs(campaigns_in(arguments.out), record);
+  if (own.left_out.empty()) return write_reports(arguments.out, arguments.report, own);
+  own.notes.push_back(arguments.out + " also has results of other programs; the reports have all");
+  const Exit exit = write_reports(arguments.out, arguments.report, own);
+  ReportContext all = context;
+  all.probes.reset();
+  all.prints_summary = false;
+  arguments.report.explain_seconds = 0;
+  write_reports(arguments.out, arguments.report, all);
+  return exit;
+}
+
 Exit run_sim(const Program& program, const SimArguments& arguments) {
   CampaignOptions options;
   const auto paths = named_or_all_stores(program, arguments.scenarios);
@@ -349,7 +366,7 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
     context.notes.push_back(hint);
   context.probes = record.probes;
   context.jobs = arguments.jobs;
-  Exit exit = write_reports(arguments.out, arguments.report, context);
+  Exit exit = report_campaign(arguments, record, context);
   // The summary of a campaign in shards comes from their merge.
   if (record.shards == 1) exit = worst(exit, append_job_summary(arguments.out));
   const bool is_sample =
@@ -372,7 +389,9 @@ Exit run_made_suite(const Program& program, SimArguments arguments,
   std::error_code ignored;
   fs::create_directories(arguments.out, ignored);
   arguments.scenarios.clear();
-  for (const scenarios::Scenario& scenario : *suite) {
+  const std::vector<reports::CampaignRecord> earlier = campaigns_in(arguments.out);
+  for (scenarios::Scenario scenario : *suite) {
+    scenario.name = name_among_programs(earlier, scenario);
     const fs::path file = fs::path(arguments.out) / (scenario.name + ".json");
     if (const Status written = replace_file(file, scenarios::to_json(scenario)); !written) {
       complain(written.error().detail);

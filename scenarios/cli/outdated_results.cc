@@ -1,11 +1,14 @@
 #include "scenarios/cli/outdated_results.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <set>
 
 #include "reports/json_fields.h"
 #include "reports/text.h"
+#include "scenarios/cli/other_programs.h"
 #include "scenarios/cli/suite_files.h"
 
 namespace plumbline::cli {
@@ -17,9 +20,26 @@ using reports::CampaignRecord;
 // The reason for each scenario. That of another version is empty.
 using ChangedScenarios = std::map<std::string, std::string>;
 
+// Which results and campaigns still count beside `next`.
+struct Currency {
+  const CampaignRecord& next;
+  std::set<std::string> of_other_programs;
+
+  // A build ends with the fingerprint of its program, which says nothing about another program.
+  bool holds_for(const std::string& scenario, const std::string& build,
+                 const std::string& plant) const {
+    if (!of_other_programs.contains(scenario)) return build == next.build && plant == next.plant;
+    const auto of_plumbline = [](const std::string& all) {
+      return all.substr(0, all.find(" node "));
+    };
+    return of_plumbline(build) == of_plumbline(next.build);
+  }
+};
+
 ChangedScenarios find_changed_scenarios(const std::vector<CampaignRecord>& records,
-                                        const CampaignRecord& next, const std::string& results,
+                                        const Currency& currency, const std::string& results,
                                         const WhyOutdated& why_outdated) {
+  const CampaignRecord& next = currency.next;
   ChangedScenarios changed;
   for (const CampaignRecord& record : records) {
     for (const auto& [name, hash] : next.scenario_hashes) {
@@ -31,7 +51,9 @@ ChangedScenarios find_changed_scenarios(const std::vector<CampaignRecord>& recor
   for (const std::string_view line : reports::lines_of(results)) {
     const reports::Json json = reports::parsed(std::string(line));
     const std::string scenario = reports::text_in(json, "scenario");
-    if (reports::text_in(json, "build") != next.build || changed.contains(scenario)) continue;
+    if (reports::text_in(json, "build") != next.build || changed.contains(scenario) ||
+        currency.of_other_programs.contains(scenario))
+      continue;
     if (const auto reason = why_outdated(json)) changed[scenario] = *reason;
   }
   return changed;
@@ -62,7 +84,7 @@ Status disown_corpus(const fs::path& path) {
   return replace_file(path, disowned);
 }
 
-Result<std::vector<std::string>> move_results(const fs::path& out, const CampaignRecord& next,
+Result<std::vector<std::string>> move_results(const fs::path& out, const Currency& currency,
                                               const std::string& text,
                                               const ChangedScenarios& changed) {
   std::string kept;
@@ -73,9 +95,9 @@ Result<std::vector<std::string>> move_results(const fs::path& out, const Campaig
   for (const std::string_view line : reports::lines_of(whole)) {
     const reports::Json json = reports::parsed(std::string(line));
     const std::string scenario = reports::text_in(json, "scenario");
-    const bool is_current = reports::text_in(json, "build") == next.build &&
-                            !changed.contains(scenario) &&
-                            reports::text_in(json, "plant") == next.plant;
+    const bool is_current =
+        !changed.contains(scenario) && currency.holds_for(scenario, reports::text_in(json, "build"),
+                                                          reports::text_in(json, "plant"));
     (is_current || reports::text_in(json, "type") != "seed" ? kept : outdated).append(line) += '\n';
     if (!changed.contains(scenario)) continue;
     if (reason.empty()) reason = changed.at(scenario);
@@ -110,15 +132,18 @@ Result<std::vector<std::string>> set_outdated_results_aside(const std::string& o
                                                             const CampaignRecord& next,
                                                             const WhyOutdated& why_outdated) {
   const fs::path path = fs::path(out) / "campaigns.jsonl";
-  auto records = reports::parse_campaigns(reports::file_content(path).value_or(""));
+  std::vector<CampaignRecord> records = campaigns_in(out);
+  const Currency currency{next, scenarios_of_other_programs(records, next)};
   const std::size_t foreign = std::erase_if(records, [&](const CampaignRecord& record) {
-    return record.build != next.build || record.plant != next.plant;
+    return std::ranges::none_of(record.scenarios, [&](const auto& one) {
+      return currency.holds_for(one.first, record.build, record.plant);
+    });
   });
   const std::string results = reports::file_content(fs::path(out) / "results.jsonl").value_or("");
-  const ChangedScenarios changed = find_changed_scenarios(records, next, results, why_outdated);
+  const ChangedScenarios changed = find_changed_scenarios(records, currency, results, why_outdated);
   take_out_of_records(changed, records);
   // The results first: only the records show which of them are outdated.
-  auto notes = move_results(out, next, results, changed);
+  auto notes = move_results(out, currency, results, changed);
   if (!notes || (foreign == 0 && changed.empty())) return notes;
   std::string lines;
   for (const CampaignRecord& record : records) lines += reports::to_line(record) + "\n";

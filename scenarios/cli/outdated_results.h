@@ -17,7 +17,8 @@ using WhyOutdated = std::function<std::optional<std::string>(const reports::Json
 // Prepares an output directory for the campaign `next`. Results of another build, another plant or
 // an earlier version of a scenario move from results.jsonl to outdated.jsonl, so that no report
 // counts them. So do all results of a scenario if `why_outdated` objects to one. Returns a note
-// about that, if there were any.
+// about that, if there were any. The results of another program move only with another build of
+// Plumbline itself.
 // Errors: kIo.
 Result<std::vector<std::string>> set_outdated_results_aside(const std::string& out,
                                                             const reports::CampaignRecord& next,

@@ -3,6 +3,8 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "nodes/base/hash.h"
+#include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
 #include "real/harness/hosts/abilities.h"
 #include "real/harness/node_process.h"
@@ -55,6 +57,22 @@ Status RealSetup::save(const std::string& run) const {
   if (may_lose_writes) json["may_lose_writes"] = true;
   if (server_file) json["variables"] = server_file->given_variables();
   return replace_file(setup_file(run), dump_json_lossy(json) + "\n");
+}
+
+std::string RealSetup::name_among_servers(const std::string& out, const std::string& name) const {
+  const std::string results = reports::file_content(fs::path(out) / "results.jsonl").value_or("");
+  for (const std::string_view text : reports::lines_of(results)) {
+    const reports::Json line = reports::parsed(std::string(text));
+    if (reports::text_in(line, "scenario") != name) continue;
+    const auto saved =
+        reports::file_content(setup_file(fs::path(out) / reports::text_in(line, "run")));
+    if (!saved) continue;
+    const reports::Json first = reports::parsed(*saved);
+    if (reports::text_in(first, "server") == server && reports::text_in(first, "launch") == launch)
+      break;
+    return name + "-" + hex16(hash_name(server + launch)).substr(0, 6);
+  }
+  return name;
 }
 
 std::optional<scenarios::RunFile> RealSetup::adopt_simulated_run(const std::string& run) {

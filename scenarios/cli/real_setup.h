@@ -26,6 +26,8 @@ struct RealSetup {
   static bool is_saved_in(const std::string& run);
   static Result<RealSetup> load(const std::string& run);
   Status save(const std::string& run) const;
+  // `name`, followed by a hash if `out` has runs of that scenario with another server.
+  std::string name_among_servers(const std::string& out, const std::string& name) const;
   // If `run` is one of `sim --server` or `sim --launch`: takes its server and its variables, and
   // returns it without what only the simulator obeys.
   std::optional<scenarios::RunFile> adopt_simulated_run(const std::string& run);

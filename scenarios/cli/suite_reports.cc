@@ -18,6 +18,7 @@
 #include "scenarios/cli/follow_up.h"
 #include "scenarios/cli/ledger.h"
 #include "scenarios/cli/occasion.h"
+#include "scenarios/cli/other_programs.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/explore/processors.h"
 #include "scenarios/run/run_result.h"
@@ -216,16 +217,16 @@ Exit append_job_summary(const std::string& out) {
 
 Exit write_reports(const std::string& out, const ReportArguments& arguments,
                    const ReportContext& context) {
-  const std::vector<reports::CampaignRecord> campaigns = reports::parse_campaigns(
-      reports::file_content(fs::path(out) / "campaigns.jsonl").value_or(""));
-  auto read =
-      reports::read_suite(fs::path(out) / "results.jsonl",
-                          {.probes = context.probes.value_or(reports::probes_of(campaigns))});
-  if (!read) {
-    complain(read.problem().text());
+  std::vector<reports::CampaignRecord> campaigns = campaigns_in(out);
+  const fs::path path = fs::path(out) / "results.jsonl";
+  const auto all = reports::file_content(path);
+  if (!all) {
+    complain(path.string() + ": the results cannot be read");
     return Exit::kInfrastructure;
   }
-  reports::SuiteSummary& summary = read.value();
+  const std::string results = leave_out(context.left_out, campaigns, *all);
+  reports::SuiteSummary summary = reports::summarize(
+      results, {.probes = context.probes.value_or(reports::probes_of(campaigns))});
   summary.notes.insert(summary.notes.begin(), context.notes.begin(), context.notes.end());
   if (context.baseline) reports::compare_with_baseline(*context.baseline, summary);
   reports::set_folder(out, summary);
@@ -248,9 +249,9 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   }
   Status written = write_suite_reports(out, summary);
   if (written) written = followed;
-  if (arguments.format == "json") {
+  if (context.prints_summary && arguments.format == "json") {
     print_json_text(reports::suite_json(summary) + "\n");
-  } else {
+  } else if (context.prints_summary) {
     const reports::TableOptions table{.colour = use_color(arguments.terminal),
                                       .waits = arguments.waits};
     print_styled(reports::suite_table(summary, table));

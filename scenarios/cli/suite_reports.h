@@ -44,6 +44,8 @@ struct ReportContext {
   unsigned jobs = 1;
   std::optional<std::vector<reports::TrackedFailure>> earlier = {};  // of the baseline
   std::vector<reports::Acceptance> acceptances = {};
+  std::set<std::string> left_out = {};  // scenarios whose results do not count
+  bool prints_summary = true;
 };
 
 // Reads the files that the arguments name. To be called before anything runs or is written: a

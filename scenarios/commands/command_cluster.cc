@@ -84,8 +84,12 @@ void CommandCluster::start_everything() {
   options.on_core = [this](NodeId host, const programs::CoreFile& core) {
     note_core({simulation().name(host), now(), core});
   };
-  if (!scenario().has_crash_points())
-    options.on_record = [this](NodeId host, std::string_view line) { tally_.take(host, line); };
+  // A case runs only a part of the programs, so it cannot tell which assertions are never reached.
+  // Those of a check decide whether it fails.
+  options.on_record = [this](NodeId host, std::string_view line) {
+    if (!scenario().has_crash_points() || (!crashed_ && assertions::may_be_failure(line)))
+      tally_.take(host, line);
+  };
   host_.emplace(simulation(), std::move(options),
                 scenario().has_crash_points() && crash().fails_calls);
   nemesis_->arm();
@@ -185,7 +189,7 @@ void CommandCluster::revise_verdict(RunResult& result) const {
         untested_.empty() ? "the run reached the limit of events; shorten it" : untested_);
   }
   result.cautions = command_->cautions();
-  if (last_->has_succeeded()) {
+  if (crashed_ ? last_->has_succeeded() : last_->has_exited_with_0()) {
     programs::replace_verdict(result, RunVerdict::kPass, "", "");
     return tally_.add_doubts(result);
   }

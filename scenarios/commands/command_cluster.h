@@ -69,7 +69,7 @@ class CommandCluster final : public scenarios::SimCluster, public programs::Insp
   crash::Finding explain() const;
 
   const std::shared_ptr<PreparedCommand> command_;
-  assertions::Tally tally_{simulation()};  // empty with crash points
+  assertions::Tally tally_{simulation()};  // with crash points, only the failures of the work
   std::optional<CommandHost> host_;
   scenarios::Nemesis* nemesis_ = nullptr;
   std::function<void()> end_faults_;

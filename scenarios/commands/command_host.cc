@@ -8,6 +8,7 @@
 
 #include "nodes/world/log.h"
 #include "real/harness/hosts/host_folders.h"
+#include "scenarios/assertions/record.h"
 #include "sim/hosts/trial_boot.h"
 #include "sim/vitals.h"
 
@@ -31,6 +32,8 @@ void add_printed(sim::DiskState& disk, const std::string& text) {
 }  // namespace
 
 std::string Outcome::ending() const {
+  if (end && !objection.empty())
+    return has_exited_with_0() ? objection : end->text() + " and " + objection;
   if (end) return end->text();
   return stopped ? (stopped->kind == "hang" ? "a hang: " : "") + stopped->text : "no end";
 }
@@ -51,6 +54,11 @@ CommandHost::CommandHost(sim::Simulation& simulation, hosts::Options options, bo
   }
   options.on_stop = [this](NodeId, const std::string& kind, const std::string& text) {
     finish(programs::Stopped{kind, text});
+  };
+  options.on_record = [this, next = options.on_record](NodeId host, std::string_view line) {
+    if (outcome_.objection.empty() && assertions::may_be_failure(line))
+      outcome_.objection = assertions::describe_failure(line);
+    if (next) next(host, line);
   };
   options.planned_failure = [this](NodeId) { return errand_.failure; };
   options.before_file_call = [this](NodeId, const sim::FileCall& call) {

@@ -45,8 +45,11 @@ struct Outcome {
   // Only if pages of a failed sync are in the cache: the same disk, with those pages.
   std::shared_ptr<const sim::DiskState> cached_disk;
   frames::Stacks stacks;  // of its crash, or of all threads if it has not ended
+  // The first of its records that may be a failure, as in `the failed assertion "x"`.
+  std::string objection;
 
-  bool has_succeeded() const { return end && !end->by_signal && end->code == 0; }
+  bool has_exited_with_0() const { return end && !end->by_signal && end->code == 0; }
+  bool has_succeeded() const { return has_exited_with_0() && objection.empty(); }
   // "exit code 1", "a hang: ..."
   std::string ending() const;
 };

@@ -25,6 +25,7 @@ namespace plumbline::programs {
 namespace {
 
 constexpr int kLookEveryMs = 250;
+constexpr int kDescriptorOfRecords = 200;  // far from those that a script may use
 constexpr std::size_t kLogBytesMax = 1 << 20;
 constexpr std::size_t kLineBytesMax = 32 << 20;
 constexpr std::size_t kStepMessagesMax = 20'000;
@@ -51,6 +52,10 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
   std::vector<std::string> variables = environment_of(program);
   if (program.lockstep) {
     variables.emplace_back("PYTHONHASHSEED=0");
+    // This path stays writable whatever the node mounts, and also serves its children.
+    const std::string folder =
+        "/proc/" + std::to_string(::getpid()) + "/fd/" + std::to_string(kDescriptorOfRecords);
+    variables = real::overridden(variables, real::variables_for_records(folder));
   } else {
     words.insert(words.begin(), {"/proc/self/exe", std::string(kSuperviseCommand)});
     for (std::string& one : variables) one.insert(0, kNodeVariablePrefix);
@@ -120,6 +125,14 @@ class StepTimer {
 Child::Child(const scenarios::ProgramSpec& program) : is_supervised_(!program.lockstep) {
   const sim::OutsideScope outside;
   const pid_t parent = ::getpid();
+  if (program.lockstep) {
+    auto folder = real::RecordFolder::create();
+    if (!folder) {
+      failed_start_ = {"cannot-start", folder.error().detail};
+      return;
+    }
+    records_ = std::move(*folder);
+  }
   if (::pipe2(input_, O_CLOEXEC) == 0 && ::pipe2(output_, O_CLOEXEC) == 0 &&
       ::pipe2(log_, O_CLOEXEC) == 0)
     id_ = ::fork();
@@ -131,6 +144,8 @@ Child::Child(const scenarios::ProgramSpec& program) : is_supervised_(!program.lo
     ::dup2(output_[1], STDOUT_FILENO);
     ::dup2(log_[1], STDERR_FILENO);
     real::close_from(3);
+    if (records_)
+      ::dup2(::open(records_->path().c_str(), O_PATH | O_CLOEXEC), kDescriptorOfRecords);
     execute(program);
   }
   close_end(output_[1]);
@@ -149,6 +164,7 @@ Child::~Child() {
   ::kill(id_, SIGKILL);
   ::kill(-id_, SIGKILL);
   while (::waitpid(id_, nullptr, 0) < 0 && errno == EINTR) continue;
+  records_.reset();
 }
 
 Step Child::step(std::string_view line) {
@@ -164,6 +180,7 @@ Step Child::step(std::string_view line) {
   }
   is_between_steps_ = !step.stopped && output_[0] >= 0;
   read_pipe(log_[0], step.log);
+  if (records_) step.records = records_->take_new();
   return step;
 }
 
@@ -190,6 +207,10 @@ bool Child::take_lines(Step& step) {
     unread_.erase(0, end + 1);
     if (auto core = takes_cores_ ? supervisor::parse_core_line(text) : std::nullopt) {
       step.cores.push_back(std::move(*core));
+      continue;
+    }
+    if (auto record = is_supervised_ ? supervisor::parse_record_line(text) : std::nullopt) {
+      step.records.push_back(std::move(*record));
       continue;
     }
     Result<Line> line = parse_line(text);

@@ -2,11 +2,13 @@
 
 #include <sys/types.h>
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "real/records/record_folder.h"
 #include "scenarios/programs/protocol.h"
 #include "scenarios/spec/scenario.h"
 #include "sim/supervisor/core_notes.h"
@@ -28,6 +30,7 @@ struct Step {
   Done done;
   std::optional<Stopped> stopped;
   std::vector<supervisor::CoreFile> cores = {};
+  std::vector<std::string> records = {};  // such as assertions
 
   const std::vector<std::string>& inputs() const { return stopped ? stopped->inputs : done.inputs; }
   const std::string& calls() const { return stopped ? stopped->calls : done.calls; }
@@ -68,6 +71,7 @@ class Child {
   int output_[2] = {-1, -1};
   int log_[2] = {-1, -1};
   std::string unread_;
+  std::unique_ptr<real::RecordFolder> records_;  // null if the supervisor takes them
 };
 
 }  // namespace plumbline::programs

@@ -56,6 +56,10 @@ void ProgramCluster::write_cores(NodeId node) {
 
 std::string ProgramCluster::note_step(NodeId node, const Step& step) {
   input_paths_.insert(step.inputs().begin(), step.inputs().end());
+  // How far a program gets in an endless step depends on the machine.
+  if (!step.stopped || step.stopped->kind != "hang") {
+    for (const std::string& record : step.records) tally_.take(node, record);
+  }
   std::uint64_t& hash = log_hashes_[node];
   if (step.log.empty()) return {};
   hash = hash_bytes(step.log, hash);
@@ -162,6 +166,7 @@ void ProgramCluster::revise_verdict(scenarios::RunResult& result) const {
   if (failure_) judge_failure(*failure_, result);
   refused_write_.revise_verdict(result);
   remarks_.add_to(result);
+  tally_.add_doubts(result);
   if (!needs_stacks(result) && !lacks_answers(result)) return;
   frames::Stacks stacks;
   for (const NodeId node : nodes()) {

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "scenarios/assertions/tally.h"
 #include "scenarios/programs/arrivals.h"
 #include "scenarios/programs/failure.h"
 #include "scenarios/programs/failures/inspectable.h"
@@ -31,7 +32,8 @@ class ProgramCluster final : public scenarios::SimCluster, public Inspectable {
   RefusedWrite& refused_write() { return refused_write_; }
   std::uint64_t futures_begun() const { return futures_begun_; }
   void count_probe(const std::string& name) { ++probes_[name]; }
-  // Keeps what the step has read from the machine, and its log. Returns the node's own lines.
+  // Keeps what the step has read from the machine, its records and its log. Returns the node's own
+  // lines.
   std::string note_step(NodeId node, const Step& step);
   // Whether some node is still busy with its first init or topology, for which it has 10 s.
   bool is_starting() const;
@@ -52,6 +54,7 @@ class ProgramCluster final : public scenarios::SimCluster, public Inspectable {
   void add_to(scenarios::RunResult& result) const override;
   checker::CheckResult check_history(const checker::CheckOptions& options) const override;
   void revise_verdict(scenarios::RunResult& result) const override;
+  std::vector<scenarios::AssertionResult> asserted() const override { return tally_.results(); }
   std::map<std::string, std::string> further_files() const override;
   void write_cores(NodeId node) override;
 
@@ -70,6 +73,7 @@ class ProgramCluster final : public scenarios::SimCluster, public Inspectable {
   std::map<NodeId, std::uint64_t> log_hashes_;
   std::map<NodeId, std::string> outputs_;
   Remarks remarks_;
+  assertions::Tally tally_{simulation()};
   std::string refusal_;
   std::optional<Failure> failure_;
   RefusedWrite refused_write_;

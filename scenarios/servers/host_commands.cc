@@ -33,9 +33,7 @@ class HostCommand final : public harness::Command {
   std::optional<harness::ProcessEnd> ended() override {
     if (!process_) return harness::ProcessEnd{.code = 126};
     const std::optional<int> status = process_->status();
-    if (!status) return std::nullopt;
-    if (WIFEXITED(*status)) return harness::ProcessEnd{.code = WEXITSTATUS(*status)};
-    return harness::ProcessEnd{.by_signal = true, .code = WTERMSIG(*status)};
+    return status ? std::optional(end_of_status(*status)) : std::nullopt;
   }
 
   void send(const std::string& line) override { process_->send(line); }
@@ -70,6 +68,11 @@ class HostCommand final : public harness::Command {
 };
 
 }  // namespace
+
+harness::ProcessEnd end_of_status(int status) {
+  if (WIFEXITED(status)) return {.code = WEXITSTATUS(status)};
+  return {.by_signal = true, .code = WTERMSIG(status)};
+}
 
 hosts::Launch launch_of(NodeId host, const harness::ChildOptions& options) {
   hosts::Launch launch{.command = options.arguments,
@@ -115,9 +118,9 @@ std::unique_ptr<Node> HostCommands::boot(
 
 hosts::Host& HostCommands::host(NodeId node) const { return *booted_.at(node)->host; }
 
-std::unique_ptr<harness::Command> HostCommands::launch(
-    NodeId host, const harness::ChildOptions& options, Lines lines, std::function<void()> on_end,
-    std::function<void(const frames::Stack&)> on_crash) {
+std::unique_ptr<harness::Command> HostCommands::launch(NodeId host,
+                                                       const harness::ChildOptions& options,
+                                                       Lines lines, const hosts::Launch& told) {
   auto command = std::make_unique<HostCommand>();
   if (!booted_.contains(host)) {
     PLUMB_ASSERT(lines == Lines::kLogged, "a node exchanges lines only with its own commands");
@@ -126,8 +129,9 @@ std::unique_ptr<harness::Command> HostCommands::launch(
   }
   hosts::Launch launch = launch_of(host, options);
   launch.on_log = std::bind_front(&HostCommands::add_output, this, host, options.output);
-  launch.on_end = std::move(on_end);
-  launch.on_crash = std::move(on_crash);
+  launch.on_end = told.on_end;
+  launch.on_crash = told.on_crash;
+  launch.on_crash_of_child = told.on_crash_of_child;
   if (take_remark_) launch.on_remark = std::bind_front(take_remark_, host);
   command->launch(*booted_.at(host)->host, std::move(launch), lines == Lines::kExchanged);
   return command;

@@ -15,6 +15,8 @@ namespace plumbline::servers {
 // The node for the commands that run beside the clients.
 inline constexpr NodeId kScriptNode{998};
 
+// `status` is that of waitpid.
+harness::ProcessEnd end_of_status(int status);
 // Without callbacks.
 hosts::Launch launch_of(NodeId host, const harness::ChildOptions& options);
 
@@ -35,10 +37,9 @@ class HostCommands final : public harness::Commands {
   // REQUIRES: the node is up.
   hosts::Host& host(NodeId node) const;
 
-  // `on_end` is not called if the command ends with its host.
+  // `told` has the callbacks for ends and crashes. They are not called at the end of the host.
   std::unique_ptr<harness::Command> launch(NodeId host, const harness::ChildOptions& options,
-                                           Lines lines, std::function<void()> on_end = {},
-                                           std::function<void(const frames::Stack&)> on_crash = {});
+                                           Lines lines, const hosts::Launch& told = {});
   std::unique_ptr<harness::Command> start(std::optional<NodeId> host, harness::ChildOptions options,
                                           Lines lines) override {
     return launch(host.value_or(kScriptNode), options, lines);

@@ -14,6 +14,7 @@
 #include "real/harness/server/script_observer.h"
 #include "real/harness/server/server_system.h"
 #include "real/inputs/variables.h"
+#include "scenarios/assertions/record.h"
 #include "scenarios/compose/config.h"
 #include "scenarios/compose/containers.h"
 #include "scenarios/programs/settle.h"
@@ -206,7 +207,12 @@ void run_setup(PreparedServer& server) {
                        harness::member_variables(server.addresses, one.node));
   }
   Errands errands;
-  if (!errands.run(server.hosts, setups, server.file.declared().start_within)) return;
+  // Only a seed can report a failed assertion, so each then runs the setup itself.
+  hosts::Options options = server.hosts;
+  options.on_record = [&errands](NodeId, std::string_view line) {
+    if (assertions::may_be_failure(line)) errands.simulation.abort_run("a failed assertion");
+  };
+  if (!errands.run(std::move(options), setups, server.file.declared().start_within)) return;
   for (const auto& [node, setup] : setups) {
     if (errands.has_succeeded(node)) server.disks[node] = errands.simulation.disk(node).copy();
   }

@@ -167,9 +167,15 @@ void ServerCluster::launch_if_due(NodeId node) {
                            : server_->command(node, std::string(harness::kSetUp) + harness::kStart,
                                               script_->variables_of(node));
   command.output = server_->log_of(node);
-  state.server = commands_->launch(
-      node, command, harness::Commands::Lines::kLogged, [this, node] { server_ended(node); },
-      [&state](const frames::Stack& stack) { state.crash = {stack}; });
+  hosts::Launch told;
+  told.on_end = [this, node] { server_ended(node); };
+  told.on_crash = [&state](const frames::Stack& stack) { state.crash = {stack}; };
+  told.on_crash_of_child = [this, node](int status, const frames::Stacks& stacks) {
+    run_->note_crash_of_child(node, end_of_status(status), log_of(node),
+                              programs::stacks_of_end(stacks, log_of_start(node)));
+    if (run_->failure()) simulation().abort_run(run_->failure()->property);
+  };
+  state.server = commands_->launch(node, command, harness::Commands::Lines::kLogged, told);
 }
 
 std::unique_ptr<Node> ServerCluster::make_client(const scenarios::Workload& workload,
@@ -220,17 +226,21 @@ std::string_view ServerCluster::log_of(NodeId node) const {
   return log == commands_->logs().end() ? std::string_view() : log->second;
 }
 
+// A log that has grown too long has lost its beginning.
+std::string_view ServerCluster::log_of_start(NodeId node) const {
+  const std::string_view log = log_of(node);
+  const std::size_t begins = nodes_state_.at(node).log_begins;
+  return log.substr(begins <= log.size() ? begins : 0);
+}
+
 void ServerCluster::server_ended(NodeId node) {
   NodeState& state = nodes_state_.at(node);
   const harness::ProcessEnd end = *state.server->ended();
   simulation().tell(kServerEnded, simulation().trace().name(file().name_of(node)),
                     simulation().trace().name(end.text()));
-  const std::string_view log = log_of(node);
-  // A log that has grown too long has lost its beginning.
-  const std::string_view own_log =
-      log.substr(state.log_begins <= log.size() ? state.log_begins : 0);
   const bool was_asked = static_cast<bool>(state.on_orderly_end);
-  run_->note_exit(node, end, was_asked, log, programs::stacks_of_end(state.crash, own_log));
+  run_->note_exit(node, end, was_asked, log_of(node),
+                  programs::stacks_of_end(state.crash, log_of_start(node)));
   if (run_->failure()) simulation().abort_run(run_->failure()->property);
   if (was_asked) return std::exchange(state.on_orderly_end, {})();
   // A container ends with its first process.

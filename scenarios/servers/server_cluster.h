@@ -177,6 +177,7 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   void wind_down(NodeId node, UniqueFunction<void()> done) override;
   void server_ended(NodeId node);
   std::string_view log_of(NodeId node) const;
+  std::string_view log_of_start(NodeId node) const;
   bool names_callers() const;
 
   void insert_prepared_disks();

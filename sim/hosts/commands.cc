@@ -137,6 +137,13 @@ void Commands::take(const process_note::InputRead& read) {
   if (Command* const command = find(read.command)) command->count_read(read.size);
 }
 
+void Commands::take(const process_note::ChildCrashed& crashed) {
+  const Command* const command = find(crashed.command);
+  if (command == nullptr) return;
+  const auto launch = command->launch();
+  if (launch->on_crash_of_child) launch->on_crash_of_child(crashed.status, crashed.crash);
+}
+
 void Commands::take(const process_note::Ended& ended) {
   Command* const command = find(ended.command);
   if (command == nullptr) return;

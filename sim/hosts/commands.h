@@ -28,6 +28,7 @@ class Commands {
   void take(const process_note::Remark& remark);
   void take(const process_note::InputRead& read);
   void take(const process_note::Ended& ended);
+  void take(const process_note::ChildCrashed& crashed);
 
  private:
   class Command;

@@ -31,6 +31,8 @@ struct Launch {
   std::function<void()> on_end = {};
   // Before `on_end`, if a crash of one of its processes has ended it.
   std::function<void(const frames::Stack&)> on_crash = {};
+  // A signal such as SIGSEGV has ended another process than its first one, with this status.
+  std::function<void(int, const frames::Stacks&)> on_crash_of_child = {};
   // The supervisor has refused a call, for example. Without this, the text goes to the log.
   std::function<void(const std::string&)> on_remark = {};
   std::string folder = {};  // in place of Options::folder

@@ -15,6 +15,7 @@ namespace plumbline::programs::supervisor {
 namespace {
 
 constexpr std::size_t kUnfinishedBytesMax = 200;
+constexpr std::string_view kRecordLine = R"({"supervised_record":")";
 constexpr std::string_view kCoreLine = R"({"plumbline_core":)";
 
 // Removes a name or a value from the front of `text`, and the delimiter that follows it.
@@ -198,6 +199,16 @@ std::string core_lines(const std::vector<CoreFile>& cores) {
 std::optional<CoreFile> parse_core_line(std::string_view line) {
   if (!line.starts_with(kCoreLine)) return std::nullopt;
   return decode_quoted_note<CoreFile>(line.substr(kCoreLine.size()));
+}
+
+std::string record_line(std::string_view record) {
+  return fmt::format("{}{}\"}}\n", kRecordLine, encode_percent(record));
+}
+
+std::optional<std::string> parse_record_line(std::string_view line) {
+  if (!line.starts_with(kRecordLine) || !line.ends_with("\"}")) return std::nullopt;
+  line.remove_prefix(kRecordLine.size());
+  return decode_percent_leniently(line.substr(0, line.rfind('"')));
 }
 
 std::optional<Step> read_step(std::string& buffer) {

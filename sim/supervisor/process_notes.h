@@ -103,6 +103,12 @@ struct Ended {
   int status;                 // as waitpid gives it
   frames::Stacks crash = {};  // at most one
 };
+// A signal such as SIGSEGV has ended another process of the command than its first one.
+struct ChildCrashed {
+  std::uint64_t command;
+  int status;
+  frames::Stacks crash;  // at most one
+};
 struct AllStacks {
   frames::Stacks stacks;
 };
@@ -121,8 +127,8 @@ struct Done {
   bool has_read_wall_clock = false;
 };
 
-using ToSimulator =
-    Vocabulary<Note::Topic::kProcesses, Root, Output, Log, Remark, InputRead, Ended, MachineFile,
-               SystemCalls, CoreFile, AllStacks, Done, Stopped, Record, sim::Preemption>;
+using ToSimulator = Vocabulary<Note::Topic::kProcesses, Root, Output, Log, Remark, InputRead, Ended,
+                               MachineFile, SystemCalls, CoreFile, AllStacks, Done, Stopped, Record,
+                               sim::Preemption, ChildCrashed>;
 
 }  // namespace plumbline::programs::supervisor::process_note

@@ -9,9 +9,12 @@ namespace plumbline::programs::supervisor {
 // Below kHostsFolder, which each host sees.
 inline constexpr const char* kSdkFolder = "/run/plumbline-hosts/sdk";
 inline constexpr const char* kRecordsPath = "/run/plumbline-hosts/sdk/sdk.jsonl";
-inline constexpr const char* kOlderRecordsPath = "/run/plumbline-hosts/sdk/sdk.json";
 inline constexpr const char* kSdkLibraryPath = "/run/plumbline-hosts/sdk/libvoidstar.so";
 inline constexpr const char* kStopFaultsPath = "/run/plumbline-hosts/sdk/stop-faults";
+
+// A Maelstrom node sees the folders of the machine, so this is one that each machine has. The files
+// for records exist only for an open that writes.
+inline constexpr const char* kRecordsFolderOfNode = "/dev";
 
 // The SDKs name the first path, and a dynamic loader tries the second one before it.
 inline bool names_sdk_library(const std::string& path) {

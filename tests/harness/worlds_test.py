@@ -140,7 +140,8 @@ class Phases(Worlds):
         ends = {"toy_server": (count, f"{count}            if self.writes > 1 and not IS_RESTART:\n"
                                "                os._exit(print('out of luck', flush=True) or 1)\n")}
         self.check(Run("crash: n1 has ended .exit code 1.: out of luck", [], edits=ends),
-                   Run("pass: .*1 restart", [], script="RESTART_ON_EXIT=yes", edits=ends))
+                   Run("pass: .*0 restarts, 1 exit without a fault", [],
+                       script="RESTART_ON_EXIT=yes", edits=ends))
 
     def test_a_custom_fault_that_fails_tests_nothing(self):
         self.check(Run(r"indeterminate: fault_idle\(\) has always failed",

@@ -119,6 +119,8 @@ std::string mount_temporaries(const std::set<std::string>& host_folders,
 
 }  // namespace
 
+std::string folder_of_hosts() { return kHostsFolder; }
+
 std::string host_folder(NodeId node) { return kHostsFolder + ("/" + scenarios::name_of(node)); }
 
 std::vector<Mount> read_mounts(const std::string& table) {
@@ -139,7 +141,8 @@ bool is_own_state(const Mount& mount) {
 
 bool is_of_harness(const std::string& path) {
   const std::filesystem::path whole = path;
-  return whole.parent_path() == kHostsFolder && path.ends_with("-clock");
+  return (whole.parent_path() == kHostsFolder && path.ends_with("-clock")) ||
+         path.starts_with(folder_of_hosts() + "/plumbline-records-");
 }
 
 Status leave_machine(std::int64_t hosts) {

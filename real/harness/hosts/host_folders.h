@@ -10,6 +10,8 @@
 // The mounts of the harness and its hosts. No other program sees them. Errors: kIo.
 namespace plumbline::harness {
 
+// All hosts share it.
+std::string folder_of_hosts();
 // Where the disk of a host is mounted. Its other files have this as their prefix.
 std::string host_folder(NodeId node);
 inline std::string host_data(NodeId node) { return host_folder(node) + "/data"; }
@@ -25,7 +27,7 @@ struct Mount {
 std::vector<Mount> read_mounts(const std::string& table);
 // Whether it is the disk of a host, or what mount_own_state() has mounted.
 bool is_own_state(const Mount& mount);
-// Whether it is one of our files beside the disks, such as the page of a clock.
+// Whether it is one of our files beside the disks, such as the page of a clock, or records.
 bool is_of_harness(const std::string& path);
 
 // Moves the calling thread into new namespaces for network and mounts, which know the hosts' names.

@@ -1,5 +1,6 @@
 #include "real/harness/server/own_check.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 
@@ -8,6 +9,7 @@
 #include "real/harness/launch_command.h"
 #include "real/harness/log_tail.h"
 #include "real/harness/server/client_protocol.h"
+#include "scenarios/assertions/record.h"
 
 namespace plumbline::harness {
 
@@ -22,7 +24,8 @@ Result<std::string> prepare_own_check(const checker::History& history, const std
 }
 
 std::vector<checker::Report> read_own_check(const checker::History& history,
-                                            const std::string& folder, ProcessEnd end) {
+                                            const std::string& folder, ProcessEnd end,
+                                            const std::vector<std::string>& records) {
   constexpr std::size_t kReportsMax = 8;
   std::vector<checker::Report> reports;
   const auto give_up = [&](const std::string& deed) {
@@ -35,6 +38,12 @@ std::vector<checker::Report> read_own_check(const checker::History& history,
                        .sentence = "check() " + deed + last});
     return reports;
   };
+  if (const auto failed = std::ranges::find_if(records, assertions::may_be_failure);
+      failed != records.end()) {
+    reports.push_back({.verdict = checker::Verdict::kInvalid,
+                       .property = kOwnCheckProperty,
+                       .sentence = "check() has written " + assertions::describe_failure(*failed)});
+  }
   std::ifstream output(folder + "/check.out");
   for (std::string line; std::getline(output, line);) {
     if (line.find_first_not_of(" \t\r") == std::string::npos) continue;

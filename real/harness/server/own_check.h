@@ -16,6 +16,7 @@ inline constexpr const char* kOwnCheckProperty = "own-check";
 Result<std::string> prepare_own_check(const checker::History& history, const std::string& folder);
 // At least one report. A check that has failed without a finding leaves the verdict unknown.
 std::vector<checker::Report> read_own_check(const checker::History& history,
-                                            const std::string& folder, ProcessEnd end);
+                                            const std::string& folder, ProcessEnd end,
+                                            const std::vector<std::string>& records);
 
 }  // namespace plumbline::harness

@@ -17,11 +17,37 @@ constexpr Duration kRestartAfter = seconds(1);
 constexpr Duration kRunsOnDamageFor = seconds(1);
 constexpr Duration kRefusesAfterIoErrorFor = seconds(3);
 
+constexpr std::pair<int, std::string_view> kFatalSignals[] = {
+    {SIGSEGV, "SIGSEGV"}, {SIGABRT, "SIGABRT"}, {SIGBUS, "SIGBUS"},  {SIGILL, "SIGILL"},
+    {SIGFPE, "SIGFPE"},   {SIGSYS, "SIGSYS"},   {SIGTRAP, "SIGTRAP"}};
+
+// A shell exits with 128 and the signal that has ended its child.
+bool has_ended_by(ProcessEnd end, int signal) {
+  return end.code == (end.by_signal ? signal : 128 + signal);
+}
+
+// A handler of the signal may also exit, as that of Go does. The stack then names the signal.
+bool is_by_fatal_signal(ProcessEnd end, const frames::Stacks& stacks) {
+  return std::ranges::any_of(kFatalSignals, [&](const auto& signal) {
+    const auto has_got = [&](const frames::Stack& stack) { return stack.cause == signal.second; };
+    return has_ended_by(end, signal.first) ||
+           (end.code != 0 && std::ranges::any_of(stacks, has_got));
+  });
+}
+
+programs::Failure failure_of_end(const std::string& node, ProcessEnd end, std::string_view log,
+                                 frames::Stacks stacks) {
+  programs::Failure failure = programs::failure_of(node, {"exit", end.text()}, log);
+  failure.stacks.clear();  // the log may have those of an earlier start
+  programs::add_stacks_of(node, std::move(stacks), failure.stacks);
+  return failure;
+}
+
 // Some servers stop by a deliberate segmentation fault, but those first log the reason.
 bool is_accident(ProcessEnd end, std::string_view log) {
   constexpr std::string_view kErrors[] = {"nput/output error", "I/O error", "o space left", "EIO",
                                           "ENOSPC"};
-  return end.by_signal && end.code == SIGSEGV &&
+  return has_ended_by(end, SIGSEGV) &&
          std::ranges::none_of(kErrors, [&](auto error) { return log.find(error) != log.npos; });
 }
 
@@ -68,6 +94,8 @@ void ScriptRun::note_restart(NodeId node) {
   NodeState& state = nodes_.at(node);
   if (phase_ == Phase::kStart && !state.exit) began_[Phase::kStart] = now();
   phase_ == Phase::kStart ? script_.forget(node) : script_.note_start(node);
+  if (std::exchange(state.is_exit_by_policy, false) && phase_ != Phase::kStart)
+    ++restarts_by_policy_;
   world_.clients.all_dead_since.reset();
   state.started = now();
   state.was_ready = false;
@@ -77,23 +105,35 @@ void ScriptRun::note_restart(NodeId node) {
   state.restarts_at.reset();
 }
 
+bool ScriptRun::has_cause_to_end(NodeId node, ProcessEnd end, std::string_view log) const {
+  const NodeState& state = nodes_.at(node);
+  return (state.had_disk_errors && !is_accident(end, log)) || state.mistake || is_damaged(node) ||
+         state.has_own_fault() || script_.is_moving(node);
+}
+
 void ScriptRun::note_exit(NodeId node, ProcessEnd end, bool was_asked, std::string_view log,
                           frames::Stacks stacks) {
+  const bool is_fatal = is_by_fatal_signal(end, stacks);
   // On SIGTERM, etcd dies of the signal, a JVM exits with 143, and NATS with 1.
-  if (was_asked && (!end.by_signal || end.code == SIGTERM)) return;
+  if (was_asked && !is_fatal && (!end.by_signal || end.code == SIGTERM)) return;
   const Lifecycles::After after = script_.lifecycles().note_exit(node, end);
   if (after == Lifecycles::After::kRests) return;
-  programs::Failure failure = programs::failure_of(file().name_of(node), {"exit", end.text()}, log);
-  failure.stacks.clear();  // the log may have those of an earlier start
-  programs::add_stacks_of(failure.node, std::move(stacks), failure.stacks);
+  programs::Failure failure = failure_of_end(file().name_of(node), end, log, std::move(stacks));
   NodeState& state = nodes_.at(node);
   state.exit = failure.sentence;
-  const bool has_cause = (state.had_disk_errors && !is_accident(end, log)) || state.mistake ||
-                         is_damaged(node) || state.has_own_fault() || script_.is_moving(node) ||
-                         (file().restarts_on_exit() && phase_ != Phase::kStart) ||
-                         after == Lifecycles::After::kRestarts;
-  if (has_cause) return;
+  if (has_cause_to_end(node, end, log)) return;
+  state.is_exit_by_policy = !is_fatal && ((file().restarts_on_exit() && phase_ != Phase::kStart) ||
+                                          after == Lifecycles::After::kRestarts);
+  if (state.is_exit_by_policy) return;
   if (end.code == 0) failure.sentence += "; a server must stay in the foreground";
+  fail(std::move(failure));
+}
+
+void ScriptRun::note_crash_of_child(NodeId node, ProcessEnd end, std::string_view log,
+                                    frames::Stacks stacks) {
+  if (has_cause_to_end(node, end, log)) return;
+  programs::Failure failure = failure_of_end(file().name_of(node), end, log, std::move(stacks));
+  failure.sentence.insert(0, "a process of ");
   fail(std::move(failure));
 }
 

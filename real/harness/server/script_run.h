@@ -45,7 +45,7 @@ struct ScriptWorld {
 // they do through the functions note_*(), and calls step().
 //
 // Invariants: the phase only advances, and the first failure ends the run. A server that has ended
-// either has a cause for that, or is that failure.
+// either has a cause for that, or is that failure. A restart policy is no cause of a fatal signal.
 class ScriptRun {
  public:
   // In kRecovery the faults are healed. In kEnding the clients know that, and finish.
@@ -87,6 +87,9 @@ class ScriptRun {
   // `stacks` are those of programs::stacks_of_end().
   void note_exit(NodeId node, ProcessEnd end, bool was_asked, std::string_view log,
                  frames::Stacks stacks);
+  // The same if a fatal signal has ended another process of the server than its first one.
+  void note_crash_of_child(NodeId node, ProcessEnd end, std::string_view log,
+                           frames::Stacks stacks);
   void note_disk_fault(NodeId node, const scenarios::DiskFault& fault);
   // A call of the node has failed with EIO.
   void note_io_error(NodeId node);
@@ -138,6 +141,7 @@ class ScriptRun {
     bool had_disk_errors = false;  // a call has failed with EIO, or the disk was full
     bool had_io_error = false;
     std::optional<std::string> exit = {};  // how it has ended
+    bool is_exit_by_policy = false;        // no fault has caused it
     std::optional<TrueTime> restarts_at = {};
 
     bool has_disk_errors = false;
@@ -170,6 +174,7 @@ class ScriptRun {
   void follow_ending();
 
   void supervise(NodeId node, NodeState& state);
+  bool has_cause_to_end(NodeId node, ProcessEnd end, std::string_view log) const;
   bool is_damaged(NodeId node) const;
   bool refuses_clients(NodeId node) const;
 
@@ -188,6 +193,7 @@ class ScriptRun {
   std::map<NodeId, NodeState> nodes_;
   Phase phase_ = Phase::kStart;
   std::map<Phase, TrueTime> began_;
+  std::uint64_t restarts_by_policy_ = 0;
   bool skips_faults_ = false;
   TrueTime faults_stopped_until_;
   bool were_faults_done_ = false;       // at the last step

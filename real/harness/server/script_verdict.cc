@@ -17,6 +17,8 @@
 #include "real/harness/server/own_workload.h"
 #include "real/harness/server/script_phases.h"
 #include "real/harness/server/script_run.h"
+#include "real/inputs/variables.h"
+#include "real/records/record_folder.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/run/stuck.h"
 #include "scenarios/spec/fault_kinds.h"
@@ -114,7 +116,8 @@ std::optional<std::string> lack_of_evidence(const scenarios::RunResult& result) 
 
 // For a pass: "2 failovers, 5 restarts; faults: partition (2), kill (1); ...".
 std::string describe_tested(const scenarios::RunResult& result, const ScriptObserver& script,
-                            const scenarios::Stages& stages, const std::string& evidence) {
+                            const scenarios::Stages& stages, const std::string& evidence,
+                            std::uint64_t restarts_by_policy) {
   std::string faults;
   std::string missed;
   for (const auto& [kind, tally] : result.faults) {
@@ -124,7 +127,9 @@ std::string describe_tested(const scenarios::RunResult& result, const ScriptObse
   }
   const bool may_fail_over = script.file().services().empty() || script.file().knows_leader();
   std::string text = script.node_count() > 1 && may_fail_over ? failovers_text(script) + ", " : "";
-  text += checker::count_text(script.restarts(), "restart");
+  text += checker::count_text(script.restarts() - restarts_by_policy, "restart");
+  if (restarts_by_policy > 0)
+    text += ", " + checker::count_text(restarts_by_policy, "exit") + " without a fault";
   text += faults.empty() ? ", no faults" : "; faults: " + faults;
   if (!evidence.empty()) text += "; they caused " + evidence;
   if (!missed.empty()) text += "; without effect: " + missed;
@@ -409,10 +414,16 @@ std::vector<checker::Report> ScriptRun::run_own_check(const Result<std::string>&
   if (!file().checks(workload.kind) || !has_finished_in_time_) return {};
   const checker::History& history = world_.recorder.history();
   const Result<std::string> call = folder ? prepare_own_check(history, *folder) : folder;
-  const Result<ProcessEnd> end =
-      call ? run(script_.check_command(workload, world_.cluster.random().seed(), *call, *folder))
-           : call.error();
-  if (end) return read_own_check(history, *folder, *end);
+  const auto records = call ? real::RecordFolder::create(*folder) : call.error();
+  const auto run_with_records = [&] {
+    ChildOptions command =
+        script_.check_command(workload, world_.cluster.random().seed(), *call, *folder);
+    command.environment =
+        real::overridden(command.environment, real::variables_for_records((*records)->path()));
+    return run(command);
+  };
+  const Result<ProcessEnd> end = records ? run_with_records() : records.error();
+  if (end) return read_own_check(history, *folder, *end, (*records)->read_all());
   return {{.verdict = checker::Verdict::kUnknown,
            .property = kOwnCheckProperty,
            .sentence = end.error().detail}};
@@ -435,8 +446,9 @@ void ScriptRun::judge(const checker::CheckOptions& options,
   });
   result.cautions = list_cautions(options, result);
   if (result.verdict != RunVerdict::kPass) return;
-  result.sentence = "tested: " + (tests() != nullptr ? tests()->describe_tested() + "; " : "") +
-                    describe_tested(result, script_, stages_, world_.describe_evidence());
+  result.sentence =
+      "tested: " + (tests() != nullptr ? tests()->describe_tested() + "; " : "") +
+      describe_tested(result, script_, stages_, world_.describe_evidence(), restarts_by_policy_);
   const auto doubt_durability = [&](const std::string& reason, const std::string& advice) {
     std::erase_if(result.checked.reports,
                   [](const checker::Report& one) { return one.property == "durability"; });

@@ -54,7 +54,8 @@ bool copy_range(Mirror& mirror, Thread& thread, CopyEnd from, CopyEnd to, Word s
 bool is_plain(const Program& program, const Thread& thread, int descriptor) {
   const OpenFile file = program.streams.look_up(thread.tid(), descriptor);
   return file.socket == 0 &&
-         (file.kind == FileKind::kMayBlock || file.kind == FileKind::kNeverBlocks);
+         (file.kind == FileKind::kMayBlock || file.kind == FileKind::kNeverBlocks ||
+          file.kind == FileKind::kRecords);
 }
 
 // The thread repeats its call when the pipe that has stopped it is ready.

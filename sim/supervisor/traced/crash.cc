@@ -1,6 +1,7 @@
 #include "sim/supervisor/traced/crash.h"
 
 #include <fmt/format.h>
+#include <sys/wait.h>
 
 #include <algorithm>
 #include <string>
@@ -62,7 +63,7 @@ void keep_crash(Program& program, const Thread& thread, const Fault& fault) {
   const bool has_address = fault.info.si_code > 0 && fault.info.si_code != SI_KERNEL;
   if (has_address && (signal == SIGSEGV || signal == SIGBUS))
     stack.state += fmt::format(" at address {}", fault.info.si_addr);
-  program.crashes[thread.command] = {std::move(stack), program.scheduler.now()};
+  program.crashes[thread.command] = {std::move(stack), program.scheduler.now(), thread.process};
 }
 
 // A handler may also wake another thread, which then ends the process.
@@ -109,6 +110,15 @@ frames::Stacks crash_of_command(const Program& program, std::uint64_t command, i
       program.scheduler.now() > crash->second.at + kCommandEndsWithin)
     return {};
   return {crash->second.stack};
+}
+
+std::optional<frames::Stacks> crash_of_child(const Program& program, const Thread& process,
+                                             int status) {
+  const auto crash = program.crashes.find(process.command);
+  if (crash != program.crashes.end() && crash->second.process == process.id)
+    return frames::Stacks{crash->second.stack};
+  if (WIFSIGNALED(status) && is_fault(WTERMSIG(status))) return frames::Stacks();
+  return std::nullopt;
 }
 
 }  // namespace plumbline::programs::supervisor

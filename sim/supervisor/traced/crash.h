@@ -4,6 +4,7 @@
 
 #include <csignal>
 #include <cstdint>
+#include <optional>
 
 #include "sim/frames/frames.h"
 #include "sim/supervisor/scheduler.h"
@@ -27,6 +28,7 @@ struct Fault {
 struct Crash {
   frames::Stack stack;
   Nanos at = 0;
+  ThreadId process = 0;
 };
 
 // Before the signal is delivered.
@@ -36,5 +38,8 @@ void note_exit(Program& program, Thread& thread, int code);
 // The stack of the crash that has ended the command, if any. Its first process may be a shell that
 // has waited for the server. `status` is that of waitpid.
 frames::Stacks crash_of_command(const Program& program, std::uint64_t command, int status);
+// Nothing unless a fault has ended this process. REQUIRES: it is not the first one of its command.
+std::optional<frames::Stacks> crash_of_child(const Program& program, const Thread& process,
+                                             int status);
 
 }  // namespace plumbline::programs::supervisor

@@ -14,6 +14,7 @@
 #include "sim/supervisor/traced/call_table.h"
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/host.h"
+#include "sim/supervisor/traced/record_streams.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -78,6 +79,7 @@ void dispatch_call(Program& program, Thread& thread, const Call& call) {
   const bool is_on_host = program.host != nullptr;
   const Treatment& treatment = row_of(call.number).treatment(is_on_host);
   PLUMB_ASSERT(!treatment.lets_pass(call), name_of_call(call.number));
+  if (handle_record_call(program, thread, call)) return;
   for (const Handler handler : treatment.handlers()) {
     if (offer_call(handler, program, thread, call)) return;
   }

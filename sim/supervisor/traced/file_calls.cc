@@ -8,7 +8,6 @@
 
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/linux_numbers.h"
-#include "sim/supervisor/traced/record_streams.h"
 #include "sim/supervisor/traced/transfer.h"
 
 namespace plumbline::programs::supervisor {
@@ -173,9 +172,7 @@ void take_output(Program& program, Thread& thread, const Transfer& transfer) {
     for (Word at = 0; at < buffer.size; at += kPieceMax) {
       std::string piece(std::min(buffer.size - at, kPieceMax), '\0');
       thread.read(buffer.address + at, piece.data(), piece.size());
-      transfer.file.kind == FileKind::kRecords
-          ? add_to_records(program, transfer.file, piece)
-          : program.pass_output(transfer.file.command, transfer.file.kind, std::move(piece));
+      program.pass_output(transfer.file.command, transfer.file.kind, std::move(piece));
     }
     total += buffer.size;
   }
@@ -188,8 +185,7 @@ void take_output(Program& program, Thread& thread, const Transfer& transfer) {
 void handle_write(Program& program, Thread& thread, const Call& call) {
   const Transfer transfer = transfer_of(program, thread, call, true);
   const FileKind kind = transfer.file.kind;
-  const bool is_record = kind == FileKind::kRecords && program.host != nullptr;
-  if (!transfer.flags && (kind == FileKind::kStdout || kind == FileKind::kStderr || is_record))
+  if (!transfer.flags && (kind == FileKind::kStdout || kind == FileKind::kStderr))
     return take_output(program, thread, transfer);
   move_bytes(program, thread, transfer);
 }

@@ -16,6 +16,7 @@
 #include "sim/supervisor/sdk_paths.h"
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/linux_numbers.h"
+#include "sim/supervisor/traced/sdk_image.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -108,6 +109,9 @@ bool handle_open(Program& program, Thread& thread, const Call& call, int index) 
                                  : matches_any(path.given, {"/dev/null", "/dev/zero", "/dev/full",
                                                             "/dev/tty", "/dev/std*", "/dev/fd/*"});
     if (!is_harmless) return false;
+  } else if (program.host == nullptr && names_sdk_library(path.given)) {
+    open_text(thread, sdk_image(), flags);  // a stub of the machine would drop the records
+    return true;
   } else if (const auto text = text_of(program, path)) {
     open_text(thread, *text, flags);
     return true;

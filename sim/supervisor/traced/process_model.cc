@@ -11,7 +11,6 @@
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/host_users.h"
-#include "sim/supervisor/traced/record_streams.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -48,9 +47,7 @@ class ProcessModel : public Model {
       open_in_proc(program_, thread, call, index, *in_proc);
       return true;
     }
-    if (call.number == SYS_chdir) return false;
-    const int flags = call.number == SYS_creat ? O_WRONLY : call.int_arg(index + 1);
-    return open_records(thread, path, flags);
+    return false;
   }
 
   void start(const process_note::Launch& launch) {

@@ -15,12 +15,16 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
+#include "real/inputs/variables.h"
+#include "real/records/record_folder.h"
 #include "sim/supervisor/environment.h"
+#include "sim/supervisor/sdk_paths.h"
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/core_dumper.h"
 #include "sim/supervisor/traced/host.h"
 #include "sim/supervisor/traced/inputs.h"
 #include "sim/supervisor/traced/launch.h"
+#include "sim/supervisor/traced/record_streams.h"
 #include "sim/supervisor/traced/stacks.h"
 
 namespace plumbline::programs::supervisor {
@@ -50,7 +54,9 @@ Program::Program(const std::vector<std::string>& command, const Step& init, Chil
   boot_id = combine(hash_name(init.dest), init.boot);
   scheduler.set_seed(combine(salt_, init.seed.value_or(0)));
   if (init.is_straced) strace.emplace(scheduler, /*is_on_host=*/false);
-  start_command(0, {command, program_environment()}, scheduler.draw());
+  const std::vector<std::string> variables =
+      real::overridden(program_environment(), real::variables_for_records(kRecordsFolderOfNode));
+  start_command(0, {command, variables}, scheduler.draw());
   scheduler.advance_to(init.now_ns);
   if (init.is_timed) scheduler.let_work_take_time();
 }
@@ -160,6 +166,7 @@ std::optional<ThreadId> Program::next_thread() {
 void Program::run_threads() {
   try {
     run_until_all_wait();
+    take_all_records(*this);
     running_thread = 0;
   } catch (Stopped& stopped) {
     if (stopped.kind == "hang") stopped.stacks = stacks_of_threads(*this);
@@ -217,6 +224,7 @@ void Program::run_thread(Thread& thread) {
     const std::optional<int> stop = preempter.run(*this, thread, std::exchange(thread.signal, 0));
     clock_page.count_reads(scheduler);
     if (!stop) return;
+    take_records(*this);
     const int status = *stop;
     if (!WIFSTOPPED(status)) {
       const bool is_first = thread.id == thread.process;
@@ -375,8 +383,13 @@ void Program::end_process(ThreadId process, int status) {
     }
     strace->note_end_of_process(process, status);
   }
-  if (const Thread& first = threads.at(process); is_first_process(first))
+  streams.forget_files();  // a copy would keep a file of the process open
+  take_all_records(*this);
+  if (const Thread& first = threads.at(process); is_first_process(first)) {
     end_command(first.command, status);
+  } else if (const auto stacks = crash_of_child(*this, first, status); stacks && host != nullptr) {
+    host->send(process_note::ChildCrashed{first.command, status, *stacks});
+  }
   const ThreadId parent = threads.at(process).parent;
   clear_process(process);
   remove_thread(process);

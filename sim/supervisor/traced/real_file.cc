@@ -46,7 +46,7 @@ RealFile find_parent(std::string path) {
 
 RealFile borrow_file(Program& program, const Thread& thread, int descriptor) {
   const OpenFile open = program.streams.look_up(thread.tid(), descriptor);
-  if (open.pipe != 0 || open.socket != 0 || open.records != 0) return RealFile(-1);
+  if (open.pipe != 0 || open.socket != 0 || open.kind == FileKind::kRecords) return RealFile(-1);
   RealFile file(borrow_descriptor(program, thread, descriptor));
   return S_ISREG(file.status.st_mode) ? std::move(file) : RealFile(-1);
 }

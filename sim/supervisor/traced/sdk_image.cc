@@ -32,6 +32,10 @@ plumbline_sdk_code:
   pop %rax
   ret
 
+  .org .Lsdk_code + 48    # the version of the interface
+  mov $2, %eax
+  ret
+
   .org .Lsdk_code + 64    # fuzz_json_data
   lea .Lsdk_tail+1(%rip), %rax
   push $1
@@ -99,7 +103,17 @@ plumbline_sdk_code:
   syscall
   jmp 2b
 
+  .org .Lsdk_code + 352   # notify_coverage_v2
+  movabs $0xffffffffff, %rax  # the longest lease, of the generation 0
+  ret
+
+  .org .Lsdk_code + 368   # coverage_lease_generation_addr
+  lea .Lsdk_generation(%rip), %rax
+  ret
+
   .org .Lsdk_code + 384
+.Lsdk_generation:
+  .quad 0
 .Lsdk_head:
   .ascii "{\"plumbline_stop_faults\": "
 .Lsdk_tail:
@@ -118,10 +132,16 @@ struct SdkFunction {
   std::string_view name;
   Elf64_Addr offset = 0;  // in the code
 };
-// Nothing uses coverage, and `false` asks a program not to report that edge again.
+// Nothing uses coverage. `false` and a long lease ask a program not to report that edge again.
 constexpr SdkFunction kSdkFunctions[] = {{"fuzz_get_random", 16},
                                          {"fuzz_json_data", 64},
+                                         {"fuzz_json_data_unfilterable", 64},
                                          {"fuzz_flush"},
+                                         {"instrumentation_max_abi_version", 48},
+                                         {"instrumentation_request_abi_version", 48},
+                                         {"notify_coverage_v2", 352},
+                                         {"coverage_lease_generation_addr", 368},
+                                         {"__sanitizer_cov_pcs_init"},
                                          {"init_coverage_module"},
                                          {"notify_coverage"},
                                          {"__sanitizer_cov_trace_pc_guard"},
@@ -139,7 +159,7 @@ struct SdkImage {
   // A hash table with one bucket, whose chain leads from the last symbol to the first.
   Elf64_Word hash[3] = {1, kSdkSymbols, kSdkSymbols - 1};
   Elf64_Word chain[kSdkSymbols];
-  char names[256];
+  char names[512];
   char code[sizeof plumbline_sdk_code];
   char records_path[64];
 };

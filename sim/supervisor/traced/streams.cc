@@ -24,11 +24,13 @@ FileKind classify(const std::string& path, const struct stat& file) {
     return is_random ? FileKind::kRandom : FileKind::kNeverBlocks;
   }
   // Some kernels show an eventfd as an empty regular file.
-  if (S_ISREG(file.st_mode) && file.st_size > 0) return FileKind::kNeverBlocks;
+  const bool has_bytes = S_ISREG(file.st_mode) && file.st_size > 0;
+  if (has_bytes && file.st_nlink > 0) return FileKind::kNeverBlocks;
   if (S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode)) return FileKind::kMayBlock;
   std::error_code error;
   const std::string name = std::filesystem::read_symlink(path, error);
   if (name.starts_with(std::string("/memfd:") + kNameOfRecords)) return FileKind::kRecords;
+  if (has_bytes) return FileKind::kNeverBlocks;
   return name == "anon_inode:[signalfd]" ? FileKind::kSignals : FileKind::kMayBlock;
 }
 
@@ -60,7 +62,6 @@ OpenFile Streams::look_up(pid_t thread, int descriptor) const {
   if (::stat(path.c_str(), &file) != 0) return {};
   OpenFile found{classify(path, file), S_ISFIFO(file.st_mode) ? file.st_ino : 0,
                  S_ISSOCK(file.st_mode) ? file.st_ino : 0};
-  if (found.kind == FileKind::kRecords) found.records = file.st_ino;
   for (const auto& [command, streams] : standard) {
     if (const auto kind = streams.kind_of(file)) found = {*kind, file.st_ino, 0, command};
   }

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -12,6 +13,7 @@
 #include <string_view>
 #include <utility>
 
+#include "real/records/record_splitter.h"
 #include "sim/supervisor/traced/descriptor.h"
 
 namespace plumbline::programs::supervisor {
@@ -37,7 +39,11 @@ struct OpenFile {
   ino_t pipe = 0;
   ino_t socket = 0;
   CommandId command = 0;  // of a standard stream
-  ino_t records = 0;      // names the stream of kRecords
+};
+
+struct RecordStream {
+  Descriptor file;  // the supervisor's own open
+  real::RecordSplitter splitter = {};
 };
 
 // A command's stdin, stdout and stderr. All are pipes, so that the program can poll and duplicate
@@ -83,7 +89,8 @@ class Streams {
   void forget_files();
 
   std::map<CommandId, StandardStreams> standard;
-  std::map<ino_t, std::string> unfinished_records;
+  std::list<RecordStream> records;
+  real::RecordSplitter records_in_folder;
 
  private:
   mutable std::map<std::pair<pid_t, int>, OpenFile> known_;

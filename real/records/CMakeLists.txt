@@ -1,0 +1,1 @@
+plumbline_room(real_records DEPS nodes_base)

@@ -27,11 +27,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <optional>
 #include <string>
 #include <type_traits>
 
 #include "sim/simulated_code.h"
 #include "sim/stack/stack.h"
+#include "sim/tripwire/allocators.h"
 #include "sim/tripwire/served.h"
 #include "sim/vitals.h"
 
@@ -57,7 +59,7 @@ void print_stack() {
   }
 }
 
-[[noreturn]] void tripped(const char* function, const char* advice = "") {
+[[noreturn]] void tripped(const char* function, const char* advice) {
   const plumbline::sim::OutsideScope outside;
   print("nondeterminism: ");
   print(function);
@@ -70,9 +72,23 @@ void print_stack() {
   ::abort();
 }
 
-void check(const char* function) {
-  if (plumbline::sim::in_simulated_code()) [[unlikely]]
-    tripped(function);
+// An allocator runs within the node, but its calls are its own. They go to libc, and get nothing
+// from the seed, so the trace is the same with each allocator.
+class CallerScope {
+ public:
+  explicit CallerScope(const void* return_address) {
+    if (plumbline::sim::in_simulated_code() && plumbline::sim::is_in_allocator(return_address))
+      outside_.emplace();
+  }
+
+ private:
+  std::optional<plumbline::sim::OutsideScope> outside_;
+};
+
+// An allocator may also call through another library, as std::chrono does.
+void check(const char* function, const char* advice = "") {
+  if (plumbline::sim::in_simulated_code() && !plumbline::sim::has_allocator_on_stack()) [[unlikely]]
+    tripped(function, advice);
 }
 
 template <class Function>
@@ -81,8 +97,7 @@ Function* next_of(const char* name) {
 }
 
 void check_unserved(const char* function) {
-  if (!plumbline::sim::in_simulated_code()) return;
-  tripped(function, "with System::serve_libc, the simulator answers this call\n");
+  check(function, "with System::serve_libc, the simulator answers this call\n");
 }
 
 }  // namespace
@@ -90,6 +105,7 @@ void check_unserved(const char* function) {
 // Defines NAME as libc declares it, checked and forwarded.
 #define PLUMB_TRIPWIRE(RESULT, NAME, PARAMETERS, ARGUMENTS, ATTRIBUTES) \
   extern "C" RESULT NAME PARAMETERS ATTRIBUTES {                        \
+    const CallerScope caller(__builtin_return_address(0));              \
     check(#NAME);                                                       \
     static auto* const next = next_of<RESULT PARAMETERS>(#NAME);        \
     return next ARGUMENTS;                                              \
@@ -98,6 +114,7 @@ void check_unserved(const char* function) {
 // The same, but calls on a simulated worker get ANSWER.
 #define PLUMB_TRIPWIRE_ANSWERED(RESULT, NAME, PARAMETERS, ARGUMENTS, ATTRIBUTES, ANSWER) \
   extern "C" RESULT NAME PARAMETERS ATTRIBUTES {                                         \
+    const CallerScope caller(__builtin_return_address(0));                               \
     if (plumbline::sim::on_simulated_worker()) return ANSWER;                            \
     check(#NAME);                                                                        \
     static auto* const next = next_of<RESULT PARAMETERS>(#NAME);                         \
@@ -107,6 +124,7 @@ void check_unserved(const char* function) {
 // The same, but a node for which libc is served gets ANSWER.
 #define PLUMB_TRIPWIRE_SERVED(RESULT, NAME, PARAMETERS, ARGUMENTS, ATTRIBUTES, ANSWER) \
   extern "C" RESULT NAME PARAMETERS ATTRIBUTES {                                       \
+    const CallerScope caller(__builtin_return_address(0));                             \
     if (plumbline::sim::serves_libc()) return ANSWER;                                  \
     check_unserved(#NAME);                                                             \
     static auto* const next = next_of<RESULT PARAMETERS>(#NAME);                       \
@@ -117,6 +135,7 @@ void check_unserved(const char* function) {
 // change nothing in a run. Weak, because a program may bring its own definition.
 #define PLUMB_SERVED(RESULT, NAME, PARAMETERS, ARGUMENTS, ANSWER)    \
   extern "C" __attribute__((weak)) RESULT NAME PARAMETERS noexcept { \
+    const CallerScope caller(__builtin_return_address(0));           \
     if (plumbline::sim::serves_libc()) return ANSWER;                \
     static auto* const next = next_of<RESULT PARAMETERS>(#NAME);     \
     return next ARGUMENTS;                                           \
@@ -126,6 +145,7 @@ void check_unserved(const char* function) {
 #define PLUMB_TRIPWIRE_CALLING(RESULT, NAME, PARAMETERS, CALL) \
   RESULT checked_##NAME PARAMETERS __asm__(#NAME);             \
   RESULT checked_##NAME PARAMETERS {                           \
+    const CallerScope caller(__builtin_return_address(0));     \
     check(#NAME);                                              \
     return static_cast<RESULT>(CALL);                          \
   }
@@ -141,12 +161,14 @@ void check_unserved(const char* function) {
 
 // Clocks and waiting.
 extern "C" int clock_gettime(clockid_t id, timespec* time) noexcept {
+  const CallerScope caller(__builtin_return_address(0));
   if (served::has_clock()) return *time = served::read_clock(id), 0;
   check_unserved("clock_gettime");
   static auto* const next = next_of<int(clockid_t, timespec*)>("clock_gettime");
   return next(id, time);
 }
 extern "C" time_t time(time_t* result) noexcept {
+  const CallerScope caller(__builtin_return_address(0));
   if (served::has_clock()) return served::unix_time(result);
   check_unserved("time");
   static auto* const next = next_of<time_t(time_t*)>("time");
@@ -246,6 +268,7 @@ PLUMB_TRIPWIRE(char*, secure_getenv, (const char* name), (name), noexcept)
 // larger, which must not change what the engine does: whole KiB do not show it.
 extern "C" size_t malloc_usable_size(void* block) noexcept {
   static auto* const next = next_of<size_t(void*)>("malloc_usable_size");
+  const CallerScope caller(__builtin_return_address(0));
   if (plumbline::sim::on_simulated_worker()) return next(block) / 1024 * 1024;
   check("malloc_usable_size");
   return next(block);
@@ -254,6 +277,7 @@ extern "C" size_t malloc_usable_size(void* block) noexcept {
 // open() and its kin take a mode only when they create.
 #define PLUMB_TRIPWIRE_OPEN(NAME, PARAMETERS, ARGUMENTS, TYPE) \
   extern "C" int NAME PARAMETERS {                             \
+    const CallerScope caller(__builtin_return_address(0));     \
     check(#NAME);                                              \
     va_list rest;                                              \
     va_start(rest, flags);                                     \

@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "real/descriptors/close_from.h"
+#include "real/inputs/mounts.h"
 
 extern char** environ;
 
@@ -32,6 +33,7 @@ struct Prepared {
   int channel = -1;
   int input = -1;
   const char* folder_on_host = nullptr;
+  const char* only_writable_folder = nullptr;
 };
 
 std::vector<char*> environment_with(const std::vector<std::string>& added) {
@@ -67,6 +69,9 @@ void report_and_leave(const Prepared& prepared) {
   if (prepared.folder_on_host != nullptr &&
       (::setns(prepared.namespaces, CLONE_NEWNS | CLONE_NEWUTS) != 0 ||
        ::chdir(prepared.folder_on_host) != 0))
+    report_and_leave(prepared);
+  if (prepared.only_writable_folder != nullptr &&
+      !real::make_files_read_only(prepared.only_writable_folder))
     report_and_leave(prepared);
   if (prepared.input >= 0) ::dup2(prepared.input, STDIN_FILENO);
   ::dup2(prepared.channel >= 0 ? prepared.channel : prepared.output, STDOUT_FILENO);
@@ -125,6 +130,8 @@ Result<std::unique_ptr<ChildProcess>> ChildProcess::start(const ChildOptions& op
   const std::string folder =
       options.folder.empty() ? std::filesystem::current_path(unknown).string() : options.folder;
   if (options.is_on_host) prepared.folder_on_host = unknown ? "/" : folder.c_str();
+  if (!options.only_writable_folder.empty())
+    prepared.only_writable_folder = options.only_writable_folder.c_str();
   const int output =
       ::open(options.output.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
   if (output < 0) return failure("cannot write " + options.output, errno);

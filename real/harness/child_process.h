@@ -32,6 +32,8 @@ struct ChildOptions {
   // Only on simulated hosts; see hosts::Launch.
   std::string user = {};
   bool inherits_environment = true;
+  // Only outside of hosts: if set, all other files are read-only. REQUIRES: we have one thread.
+  std::string only_writable_folder = {};
 };
 
 // A process of ours that cannot outlive us: it dies with its maker, however that dies, and with

@@ -1,7 +1,6 @@
 #include "real/inputs/folder_view.h"
 
 #include <fcntl.h>
-#include <sched.h>
 #include <sys/mount.h>
 #include <unistd.h>
 
@@ -10,6 +9,8 @@
 #include <cctype>
 #include <fstream>
 #include <string_view>
+
+#include "real/inputs/mounts.h"
 
 namespace plumbline::real {
 namespace {
@@ -50,22 +51,6 @@ void mount_entries(const fs::path& from, const fs::path& to) {
     if (entry.is_directory(error) ? fs::create_directory(copy, error) : std::ofstream(copy).good())
       mount_at(entry, copy, MS_BIND | MS_REC);
   }
-}
-
-bool write_setting(const char* path, const std::string& text) {
-  return (std::ofstream(path) << text << std::flush).good();
-}
-
-// The process keeps its user and its group.
-bool enter_own_user_namespace() {
-  const auto same = [](unsigned id) {
-    return std::to_string(id) + " " + std::to_string(id) + " 1";
-  };
-  const std::string user = same(::geteuid());
-  const std::string group = same(::getegid());
-  return ::unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0 &&
-         write_setting("/proc/self/setgroups", "deny") &&
-         write_setting("/proc/self/uid_map", user) && write_setting("/proc/self/gid_map", group);
 }
 
 }  // namespace
@@ -138,9 +123,6 @@ bool mount_view(const FolderView& view) {
          mount_at(real.path(), view.shown, MS_BIND | MS_REC);
 }
 
-bool enter_view(const FolderView& view) {
-  return (::unshare(CLONE_NEWNS) == 0 || enter_own_user_namespace()) &&
-         mount_at("", "/", MS_REC | MS_PRIVATE) && mount_view(view);
-}
+bool enter_view(const FolderView& view) { return enter_own_mounts() && mount_view(view); }
 
 }  // namespace plumbline::real

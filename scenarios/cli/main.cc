@@ -56,6 +56,7 @@ int main(int argc, char** argv) {
   const auto add_full_doctor = +[](CLI::App& app, Program& self) {
     add_doctor_with(app, self, [] {
       auto needs = plumbline::programs::probe_machine();
+      for (const auto& need : plumbline::programs::probe_options()) needs.push_back(need);
       needs.push_back(plumbline::hosts::probe_hosts());
       return needs;
     });

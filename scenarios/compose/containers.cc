@@ -103,11 +103,11 @@ void locate_source(HostMount& mount, const std::string& folder, const real::Fold
 
 // Only a volume of one service can be on a simulated disk.
 void keep_volumes_on_disks(std::vector<Entry>& entries) {
-  std::multiset<std::string> uses;
+  std::map<std::string, std::set<const Entry*>> users;
   std::set<std::string> volumes;
   for (const Entry& entry : entries) {
     for (const HostMount& mount : entry.layout.mounts) {
-      uses.insert(mount.source);
+      users[mount.source].insert(&entry);
       if (mount.kind == HostMount::Kind::kShared) volumes.insert(mount.source);
     }
   }
@@ -115,7 +115,7 @@ void keep_volumes_on_disks(std::vector<Entry>& entries) {
     for (HostMount& mount : entry.layout.mounts) {
       if (volumes.contains(mount.source))
         mount.kind =
-            uses.count(mount.source) > 1 ? HostMount::Kind::kShared : HostMount::Kind::kOwn;
+            users.at(mount.source).size() > 1 ? HostMount::Kind::kShared : HostMount::Kind::kOwn;
     }
   }
 }

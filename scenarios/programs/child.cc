@@ -14,6 +14,7 @@
 
 #include "real/descriptors/close_from.h"
 #include "real/inputs/folder_view.h"
+#include "real/inputs/mounts.h"
 #include "real/inputs/variables.h"
 #include "scenarios/programs/process_tree.h"
 #include "scenarios/programs/settle.h"
@@ -67,7 +68,9 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
   environ = environment.data();  // for its PATH
   const real::FolderView view = real::view_of(program.folder, program.shown_as);
   const std::string& folder = view.moves() ? program.shown_as : program.folder;
-  if ((!view.moves() || real::enter_view(view)) && ::chdir(folder.c_str()) == 0)
+  // The supervisor refuses the changes of the other nodes.
+  if ((!view.moves() || real::enter_view(view)) &&
+      (!program.lockstep || real::make_files_read_only()) && ::chdir(folder.c_str()) == 0)
     ::execvp(words[0].c_str(), pointers_to(words).data());
   const std::string reason = std::strerror(errno);
   const Json stopped = {{"stopped", "cannot-start"}, {"text", words[0] + ": " + reason}};

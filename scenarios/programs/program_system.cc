@@ -14,7 +14,6 @@
 #include "scenarios/programs/trial_start.h"
 #include "scenarios/programs/workloads.h"
 #include "scenarios/run/preflight.h"
-#include "sim/supervisor/machine_probe.h"
 
 namespace plumbline::programs {
 namespace {
@@ -52,7 +51,7 @@ Status prepare_program(Scenario& scenario, std::string_view origin) {
   using enum scenarios::FaultKind;
   // A node that was written for Maelstrom expects no others.
   if (scenario.swarm) scenario.swarm->default_kinds = {kPartition, kBridgePartition, kDelay};
-  if (scenario.swarm && !scenario.program->lockstep && has_fixed_addresses())
+  if (scenario.swarm && !scenario.program->lockstep)
     scenario.swarm->default_kinds.push_back(kPreempt);
   bool has_run = false;
   const auto try_out = [&scenario, &has_run](scenarios::ProgramSpec& candidate) {

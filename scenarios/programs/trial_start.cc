@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "real/inputs/mounts.h"
 #include "scenarios/programs/child.h"
 #include "scenarios/programs/command.h"
 #include "scenarios/programs/failure.h"
@@ -58,7 +59,12 @@ Status await_first_message(Child& child, const scenarios::Scenario& scenario,
 }
 
 Status check_machine(const scenarios::ProgramSpec& program) {
-  if (program.lockstep) return {};
+  if (program.lockstep) {
+    if (real::can_make_files_read_only()) return {};
+    return Error{Errc::kInvalid, std::string("this machine lacks a read-only view of the files, "
+                                             "so one seed could change the next; ") +
+                                     kRemedyForReadOnly};
+  }
   for (const MachineNeed& need : probe_machine()) {
     if (need.is_essential && !need.is_met) return Error{Errc::kInvalid, lacks_of_machine(program)};
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "real/inputs/inputs.h"
+#include "real/inputs/variables.h"
 #include "scenarios/explore/temporary_folder.h"
 #include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/servers/server_cluster.h"
@@ -44,8 +45,11 @@ void ServerCluster::judge_by_script(RunResult& result) const {
   if (!program.levels.empty()) options.level = program.levels.front();
   options.params.durable = !program.server->may_lose_writes && !file().declared().may_lose_writes;
   const scenarios::TemporaryFolder folder;
-  const auto run = [this](harness::ChildOptions command) -> Result<harness::ProcessEnd> {
+  const auto run = [&](harness::ChildOptions command) -> Result<harness::ProcessEnd> {
     for (std::string& word : command.arguments) word = server_->hosts.view.with_real_paths(word);
+    // Otherwise it could keep state from one seed to the next.
+    command.only_writable_folder = *folder.path();
+    command.environment = real::overridden(command.environment, {"TMPDIR=" + *folder.path()});
     const auto child = harness::ChildProcess::start(command);
     if (!child) return child.error();
     return (*child)->wait();

@@ -24,9 +24,10 @@ Status boot_host() {
   simulation.start(kServer);
   const std::string file = programs::supervisor::folder_of_host(kServer.value) + "/data/file";
   std::string log;
-  const auto process = static_cast<Host*>(simulation.node(kServer))
-                           ->launch({.command = {"sh", "-c", R"(echo >"$0" && sync)", file},
-                                     .on_log = [&](std::string_view bytes) { log += bytes; }});
+  const auto process =
+      static_cast<Host*>(simulation.node(kServer))
+          ->launch({.command = {"sh", "-c", R"(echo >"$0" && sync && rm "$0")", file},
+                    .on_log = [&](std::string_view bytes) { log += bytes; }});
   simulation.run_until([&] { return process->status().has_value(); }, TrueTime{} + kEndsWithin);
   if (!simulation.aborted().empty()) return Error{Errc::kUnsupported, simulation.aborted()};
   if (process->status() == 0) return {};

@@ -7,11 +7,14 @@
 #include <sys/utsname.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <sstream>
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "real/inputs/mounts.h"
 
 #ifdef PLUMBLINE_TRACING
 #include <asm/prctl.h>
@@ -20,16 +23,17 @@
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <sys/user.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
+#include <cstddef>
 #endif
 
 namespace plumbline::programs {
 namespace {
-
-constexpr const char* kFixedAddresses = "fixed addresses (personality with ADDR_NO_RANDOMIZE)";
 
 #ifdef PLUMBLINE_TRACING
 // If no child can start, nothing is known to be missing. The start of the program reports that.
@@ -47,7 +51,29 @@ bool can_trace() {
          ::prctl(PR_SET_TSC, PR_TSC_SIGSEGV) == 0;
 }
 
-bool can_fix_addresses() { return ::personality(ADDR_NO_RANDOMIZE) >= 0; }
+bool can_fix_addresses() {
+  const int before = ::personality(0xffff'ffff);
+  return ::personality(before | ADDR_NO_RANDOMIZE) >= 0 && ::personality(before) >= 0;
+}
+
+bool can_set_breakpoints() {
+  const pid_t child = ::fork();
+  if (child == 0) {
+    if (::ptrace(PTRACE_TRACEME, 0, 0, 0) == 0) ::raise(SIGSTOP);
+    ::syscall(SYS_exit_group, 0);
+  }
+  int status = 0;
+  if (child < 0 || TEMP_FAILURE_RETRY(::waitpid(child, &status, 0)) < 0 || !WIFSTOPPED(status))
+    return false;
+  const auto set = [child](std::size_t number, std::size_t value) {
+    const std::size_t offset = offsetof(user, u_debugreg) + number * sizeof value;
+    return ::ptrace(PTRACE_POKEUSER, child, offset, value) == 0;
+  };
+  const bool works = set(0, 1 << 20) && set(7, 1);
+  ::kill(child, SIGKILL);
+  TEMP_FAILURE_RETRY(::waitpid(child, &status, 0));
+  return works;
+}
 
 bool can_trap_cpuid() { return ::syscall(SYS_arch_prctl, ARCH_SET_CPUID, 0) == 0; }
 
@@ -57,8 +83,8 @@ std::vector<MachineNeed> try_needs() {
            "start the container with --cap-add SYS_PTRACE --security-opt seccomp=unconfined, set "
            "kernel.yama.ptrace_scope to 0 or 1, or use a node with --lockstep",
            works_in_child(can_trace), true},
-          {kFixedAddresses, "start the container with --security-opt seccomp=unconfined",
-           works_in_child(can_fix_addresses)},
+          {"fixed addresses (personality with ADDR_NO_RANDOMIZE)", kRemedyForAddresses,
+           has_fixed_addresses()},
           {fmt::format("a processor with {}", missing.empty()
                                                   ? "x86-64-v3 and AES"
                                                   : fmt::to_string(fmt::join(missing, ", "))),
@@ -73,6 +99,8 @@ std::vector<MachineNeed> try_needs() {
 }
 
 bool has_cpuid_trap() { return false; }
+bool can_fix_addresses() { return false; }
+bool can_set_breakpoints() { return false; }
 #endif
 
 // Empty if the file is absent, as on a kernel without that setting.
@@ -162,10 +190,42 @@ const std::vector<MachineNeed>& probe_machine() {
   return needs;
 }
 
+std::vector<MachineNeed> probe_options() {
+  std::vector<std::string> mounts;
+  for (const std::string& folder : temporary_folders())
+    std::ranges::copy(real::mounts_below(folder), std::back_inserter(mounts));
+  return {{"a read-only view of the files", kRemedyForReadOnly, real::can_make_files_read_only(),
+           false, "sim --lockstep"},
+          {"fixed addresses", kRemedyForAddresses, has_fixed_addresses(), false,
+           "sim --faults preempt"},
+          {"breakpoints of the processor", kRemedyForBreakpoints, can_set_breakpoints(), false,
+           "sim --faults preempt"},
+          {"temporary folders without mounts",
+           fmt::format("a run is refused if it moves files between the old folders there, or "
+                       "changes a large old file; unmount {}",
+                       fmt::join(mounts, ", ")),
+           mounts.empty(), false, "sim --server"}};
+}
+
 bool has_fixed_addresses() {
-  return std::ranges::any_of(probe_machine(), [](const MachineNeed& need) {
-    return need.name == kFixedAddresses && need.is_met;
-  });
+  static const bool has_them = can_fix_addresses();
+  return has_them;
+}
+
+const std::set<std::string>& temporary_folders() {
+  static const std::set<std::string> folders = [] {
+    std::set<std::string> found;
+    for (const char* name : {"/tmp", "/var/tmp"}) {
+      std::error_code missing;
+      const std::string folder = std::filesystem::canonical(name, missing);
+      const auto has_it = [&](const std::string& outer) { return folder.starts_with(outer + "/"); };
+      if (std::filesystem::is_directory(folder, missing) && !has_it("/dev") && !has_it("/run") &&
+          std::ranges::none_of(found, has_it))
+        found.insert(folder);
+    }
+    return found;
+  }();
+  return folders;
 }
 
 const supervisor::FixedProcessor& fixed_processor() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,8 +21,20 @@ struct MachineNeed {
 
 // Tries each need in a child process, at the first call.
 const std::vector<MachineNeed>& probe_machine();
-// One of these needs. Without it, the number of instructions between two calls does not repeat.
+// The needs that only some runs have. Such a run is refused when it meets the lack.
+std::vector<MachineNeed> probe_options();
+// Without these, the number of instructions between two calls does not repeat.
 bool has_fixed_addresses();
+inline constexpr const char* kRemedyForAddresses =
+    "start the container with --security-opt seccomp=unconfined";
+inline constexpr const char* kRemedyForBreakpoints =
+    "use a machine whose kernel lets ptrace set the debug registers";
+inline constexpr const char* kRemedyForReadOnly =
+    "start the container with --security-opt seccomp=unconfined, allow user namespaces, or use a "
+    "kernel with Landlock";
+
+// /tmp and /var/tmp without symbolic links, as far as they are on a disk.
+const std::set<std::string>& temporary_folders();
 
 // The fixed processor, as far as the real one allows it.
 const supervisor::FixedProcessor& fixed_processor();

@@ -3,6 +3,7 @@
 The cases count runs, so none depends on the speed of the machine."""
 
 import json
+import os
 import re
 import subprocess
 
@@ -22,6 +23,12 @@ ONE_NODE = ("--nodes=1", "--clients=2", "--keys=1")
 
 
 class Shrinks(Simulated):
+    def open_pipe(self, name):
+        """The function `check` cannot write a file, but it can write to a named pipe."""
+        os.mkfifo(self.place.path / name)
+        pipe = os.open(self.place.path / name, os.O_RDWR | os.O_NONBLOCK)
+        return self.enterContext(open(pipe, "rb", buffering=0))
+
     def script(self, text):
         (self.place.path / "server.sh").write_text(text, "utf-8")
         return "--server=server.sh"
@@ -99,11 +106,11 @@ if len(pair) == 2 and pair[1]["called_ns"] > pair[0]["called_ns"] + 6e8:
     def test_a_candidate_stops_if_it_has_not_failed_in_time(self):
         script = self.toy(QUICK + 'check() { echo >>"$HERE/finished"; }', toy_server=(
             "self.writes += 1", "request[3] != [1000029] or os._exit(3)"))
+        finished = self.open_pipe("finished")
         run = self.find(script, self.scenario(seconds=4))
         result, _ = self.shrink(run)
         self.assertEqual(result["after"]["operations"], 1)
-        finished = len((self.place.path / "finished").read_text("utf-8"))
-        self.assertLess(finished, result["runs"] / 4)
+        self.assertLess(len(finished.read()), result["runs"] / 4)
 
 
 class Why(Shrinks):
@@ -113,13 +120,14 @@ check() {
   echo $(cat "$HERE/told" "$HERE/page/report.html" | grep -c "The chain of causes") >>"$HERE/seen"
   echo '{"message": "wrong", "operations": [5]}'
 }""")
+        seen = self.open_pipe("seen")
         run = self.find(script, *ONE_NODE, "--faults=kill", "--time=1", "--rate=10")
-        (self.place.path / "seen").unlink()
+        seen.read()
         with open(self.place.path / "told", "wb") as told:
             subprocess.run([self.place.programs / "plumbline", "why", run, "--out=page"],
                            cwd=self.place.path, env=self.place.environment, stdout=told,
                            stderr=subprocess.STDOUT, check=True)
-        first, *further = map(int, (self.place.path / "seen").read_text("utf-8").split())
+        first, *further = map(int, seen.read().split())
         self.assertEqual(first, 0)
         self.assertGreaterEqual(min(further), 2)
 

@@ -14,6 +14,7 @@
 #include "sim/supervisor/traced/file_model.h"
 #include "sim/supervisor/traced/filter.h"
 #include "sim/supervisor/traced/linux_fs.h"
+#include "sim/supervisor/traced/split_overlay.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -23,7 +24,9 @@ std::optional<RealFile> attempt_change(Mirror& mirror, Thread& thread, const Cal
                                        const PathArgument& where) {
   RealFile before = find_file(mirror.program, thread, call, where);
   mirror.copy_up(before);
-  if (thread.complete(call) != 0) return std::nullopt;
+  const long result = thread.complete(call);
+  check_change(mirror.roots(), before.handle.path(), result);
+  if (result != 0) return std::nullopt;
   RealFile file = find_file(mirror.program, thread, call, where);
   mirror.track(file);
   return file;

@@ -10,6 +10,7 @@
 #include <cerrno>
 
 #include "sim/supervisor/lines.h"
+#include "sim/supervisor/traced/linux_numbers.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -39,6 +40,7 @@ constexpr Treatment kNoChange = fail(EROFS, kFileAdvice);
 constexpr Treatment kOldKernel =
     fail(ENOSYS, "it fails as on an older kernel, which runtimes expect");
 constexpr Treatment kHiddenByLibc = fail(ENOSYS, nullptr);
+constexpr Treatment kNewOption = fail(EINVAL, nullptr);         // libraries probe for these
 constexpr Treatment kNoProtectionKeys = fail(ENOSPC, nullptr);  // as the processor has none
 // Containers forbid these calls too, so servers do without them.
 constexpr Treatment kMissing = fail(ENOSYS, "it fails, as in a container");
@@ -51,17 +53,14 @@ constexpr Word kAllBits = ~Word{0};
 
 constexpr Condition kPlainCommand = {
     1, kIntBits,
-    kOneOf<F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETFL, F_GETOWN, F_GETPIPE_SZ, F_ADD_SEALS,
+    kOneOf<F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETFL, F_GETOWN, F_GETPIPE_SZ,
            F_GET_SEALS>,
-    "to duplicate, to read flags, the owner or a pipe's size, and for `F_SETFD` and seals"};
+    "to duplicate, to read flags, seals, the owner or a pipe's size, and for `F_SETFD`"};
 // F_GETFL has to show O_DIRECT.
 constexpr Condition kPlainCommandOnHost = {
     1, kIntBits,
-    kOneOf<F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETOWN, F_GETPIPE_SZ, F_ADD_SEALS,
-           F_GET_SEALS>,
-    "to duplicate, to read the owner or a pipe's size, and for `F_GETFD`, `F_SETFD` and seals"};
-constexpr Condition kKeepsBytes = {2, kAllBits, kOneOf<MADV_REMOVE>, "except for `MADV_REMOVE`",
-                                   /*is_negated=*/true};
+    kOneOf<F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETOWN, F_GETPIPE_SZ, F_GET_SEALS>,
+    "to duplicate, to read seals, the owner or a pipe's size, and for `F_GETFD` and `F_SETFD`"};
 constexpr Condition kKeepsCache = {3, kAllBits, kOneOf<POSIX_FADV_DONTNEED>,
                                    "except for `POSIX_FADV_DONTNEED`", /*is_negated=*/true};
 constexpr Condition kPlainRequest = {
@@ -70,8 +69,24 @@ constexpr Condition kPlainRequest = {
 constexpr Condition kPlainRequestOnHost = {1, kIntBits, kOneOf<TCGETS, FIONBIO, FIOCLEX, FIONCLEX>,
                                            "for `TCGETS`, `FIONBIO`, `FIOCLEX` and `FIONCLEX`"};
 constexpr Condition kOnlyAsks = {0, kIntBits, kOneOf<kIntBits>, "if it only asks"};
-constexpr Condition kKeepsCpuidTrap = {0, kAllBits, kOneOf<ARCH_SET_CPUID>,
-                                       "except for `ARCH_SET_CPUID`", /*is_negated=*/true};
+// The C library of some distributions asks for 0x3001 at each start, and no kernel has it.
+constexpr Condition kKeepsCpuidTrap = {
+    0, kIntBits, kOneOf<ARCH_SET_GS, ARCH_SET_FS, ARCH_GET_FS, ARCH_GET_GS, ARCH_GET_CPUID, 0x3001>,
+    "for the registers FS and GS, and for `ARCH_GET_CPUID`"};
+// The options that Linux 5.0 has; see kernel_calls.cc.
+constexpr const char* kOldText = "with the options of Linux 5.0";
+template <Word... kMore>
+constexpr Condition kOldAdvice = {
+    2, kIntBits, kOneOf<0, 1, 2, 3, 4, 8, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, kMore...>,
+    sizeof...(kMore) > 0 ? kOldText : "with the options of Linux 5.0, except for `MADV_REMOVE`"};
+template <int kIndex, Word kFlags>
+constexpr Condition kOldFlags = {kIndex, kIntBits & ~kFlags, kOneOf<0>, kOldText};
+constexpr Word kMemfdFlags = 0xfc00'0007;  // with the size of huge pages
+template <int kIndex>
+constexpr Condition kOldPolicy = {kIndex, kIntBits & ~Word{0xc000}, kOneOf<0, 1, 2, 3, 4>,
+                                  kOldText};
+constexpr Condition kOldBarrier = {0, kIntBits, kOneOf<1, 2, 4, 8, 16, 32, 64>,
+                                   "with the commands of Linux 5.0, except for the query"};
 constexpr Condition kPlainClone = {
     0,
     ~Word{CSIGNAL | CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_VFORK | CLONE_THREAD |
@@ -79,19 +94,27 @@ constexpr Condition kPlainClone = {
           CLONE_CHILD_CLEARTID | CLONE_DETACHED | CLONE_IO},
     kOneOf<0>, "with the flags of ordinary threads and processes"};
 constexpr Condition kSmall = {1, ~(kHugePageBytes - 1), kOneOf<0>, ""};
-constexpr Condition kSmallData = {
-    2, PROT_EXEC, kOneOf<0>, "below 2 MiB without `PROT_EXEC`", /*is_negated=*/false, &kSmall};
+constexpr Condition kSmallNoCode = {2, PROT_EXEC, kOneOf<0>, "", /*is_negated=*/false, &kSmall};
+constexpr Condition kSmallData = {3,
+                                  kMapDroppable,
+                                  kOneOf<0>,
+                                  "below 2 MiB without `PROT_EXEC`",
+                                  /*is_negated=*/false,
+                                  &kSmallNoCode};
 // These two cannot let the program write to a file.
 constexpr Condition kSmallPrivateData = {3,
-                                         MAP_SHARED,
+                                         MAP_SHARED | kMapDroppable,
                                          kOneOf<0>,
                                          "below 2 MiB without `PROT_EXEC` and `MAP_SHARED`",
                                          /*is_negated=*/false,
-                                         &kSmallData};
+                                         &kSmallNoCode};
 constexpr Condition kNotWritable = {2, PROT_WRITE, kOneOf<0>, "without `PROT_WRITE`"};
+// Only since Linux 6.11 may the path be null.
+constexpr Condition kHasPath = {1, kAllBits, kOneOf<0>, "", /*is_negated=*/true};
 template <int kIndex>
-constexpr Condition kLikeFstat = {kIndex, AT_EMPTY_PATH, kOneOf<AT_EMPTY_PATH>,
-                                  "with `AT_EMPTY_PATH`"};
+constexpr Condition kLikeFstat = {
+    kIndex,   AT_EMPTY_PATH, kOneOf<AT_EMPTY_PATH>, "with `AT_EMPTY_PATH`", /*is_negated=*/false,
+    &kHasPath};
 
 constexpr CallRow kUnknown = {-1, nullptr, {kHex, kHex, kHex, kHex, kHex, kHex}, kOldKernel};
 
@@ -109,7 +132,7 @@ constexpr CallRow kRows[] = {
     {7, "poll", {kHex, kInt, kInt}, to(kPolls)},
     {8, "lseek", {kFd, kLong, kInt}, kPass},
     {9, "mmap", {kHex, kLong, kHex, kHex, kFd, kLong},
-     to(kMachine).unless(kSmallData), to(kDisk).unless(kSmallPrivateData)},
+     to(kKernel, kMachine).unless(kSmallData), to(kKernel, kDisk).unless(kSmallPrivateData)},
     {10, "mprotect", {kHex, kLong, kHex}, kPass, to(kDisk).unless(kNotWritable)},
     {11, "munmap", {kHex, kLong}, kPass},
     {12, "brk", {kHex}, kPass},
@@ -126,10 +149,12 @@ constexpr CallRow kRows[] = {
     {22, "pipe", {kOutPair}, kPass},
     {23, "select", {kInt, kHex, kHex, kHex, kHex}, to(kPolls)},
     {24, "sched_yield", {}, to(kClocks)},
-    {25, "mremap", {kHex, kLong, kLong, kHex, kHex}, kPass},
+    {25, "mremap", {kHex, kLong, kLong, kHex, kHex},
+     kNewOption.unless(kOldFlags<3, MREMAP_MAYMOVE | MREMAP_FIXED>)},
     {26, "msync", {kHex, kLong, kHex}, kPass, to(kDisk)},
     {27, "mincore", {kHex, kLong, kHex}, kPass},
-    {28, "madvise", {kHex, kLong, kInt}, kPass, to(kDisk).unless(kKeepsBytes)},
+    {28, "madvise", {kHex, kLong, kInt}, kNewOption.unless(kOldAdvice<MADV_REMOVE>),
+     to(kDisk).otherwise(kNewOption).unless(kOldAdvice<>)},
     {29, "shmget", {kInt, kLong, kHex}, kRefuse, to(kIpc)},
     {30, "shmat", {kInt, kHex, kHex}, kRefuse, to(kIpc)},
     {31, "shmctl", {kInt, kInt, kHex}, kRefuse, to(kIpc)},
@@ -142,7 +167,7 @@ constexpr CallRow kRows[] = {
     {38, "setitimer", {kInt, kHex, kHex}, to(kTimers)},
     {39, "getpid", {}, to(kProcesses)},
     {40, "sendfile", {kFd, kFd, kHex, kLong}, kOldKernel, to(kNet, kDisk).otherwise(kOldKernel)},
-    {41, "socket", {kInt, kHex, kInt}, to(kPairs), to(kNet, kPairs)},
+    {41, "socket", {kInt, kHex, kInt}, to(kKernel, kPairs), to(kKernel, kNet, kPairs)},
     {42, "connect", {kFd, kAddress, kInt}, to(kPairs), to(kNet, kPairs)},
     {43, "accept", {kFd, kHex, kHex}, kNoNetwork, to(kNet)},
     {44, "sendto", {kFd, kIn, kLong, kHex, kAddress, kInt},
@@ -158,7 +183,8 @@ constexpr CallRow kRows[] = {
     {52, "getpeername", {kFd, kHex, kHex}, kPass, to(kNet)},
     {53, "socketpair", {kInt, kHex, kInt, kOutPair}, to(kPairs)},
     {54, "setsockopt", {kFd, kInt, kInt, kIn, kInt}, to(kPairs), to(kNet, kPairs)},
-    {55, "getsockopt", {kFd, kInt, kInt, kHex, kHex}, to(kPairs), to(kNet, kPairs)},
+    {55, "getsockopt", {kFd, kInt, kInt, kHex, kHex},
+     to(kKernel, kPairs), to(kKernel, kNet, kPairs)},
     {56, "clone", {kHex, kHex, kHex, kHex, kHex}, kRefuse.unless(kPlainClone)},
     {57, "fork", {}, kPass},
     {58, "vfork", {}, kPass},
@@ -175,8 +201,9 @@ constexpr CallRow kRows[] = {
     {69, "msgsnd", {kInt, kHex, kLong, kHex}, kRefuse},
     {70, "msgrcv", {kInt, kHex, kLong, kLong, kHex}, kRefuse},
     {71, "msgctl", {kInt, kInt, kHex}, kRefuse},
-    {72, "fcntl", {kFd, kCommand, kHex}, to(kOptions).otherwise(kRefuse).unless(kPlainCommand),
-     to(kDisk, kOptions).otherwise(kRefuse).unless(kPlainCommandOnHost)},
+    {72, "fcntl", {kFd, kCommand, kHex},
+     to(kKernel, kOptions).otherwise(kRefuse).unless(kPlainCommand),
+     to(kKernel, kDisk, kOptions).otherwise(kRefuse).unless(kPlainCommandOnHost)},
     {73, "flock", {kFd, kInt}, to(kOptions)},
     {74, "fsync", {kFd}, kPass, to(kDisk)},
     {75, "fdatasync", {kFd}, kPass, to(kDisk)},
@@ -261,8 +288,9 @@ constexpr CallRow kRows[] = {
     {154, "modify_ldt", {kInt, kHex, kLong}, kPass},
     {155, "pivot_root", {kPath, kPath}, kRefuse},
     {156, "_sysctl", {kHex}, kRefuse},
-    {157, "prctl", {kInt, kHex, kHex, kHex, kHex}, to(kProcesses), to(kUsers, kProcesses)},
-    {158, "arch_prctl", {kHex, kHex}, kRefuse.unless(kKeepsCpuidTrap)},
+    {157, "prctl", {kInt, kHex, kHex, kHex, kHex},
+     to(kKernel, kProcesses), to(kKernel, kUsers, kProcesses)},
+    {158, "arch_prctl", {kHex, kHex}, to(kKernel).unless(kKeepsCpuidTrap)},
     {159, "adjtimex", {kHex}, kRefuse, kMissing},
     {160, "setrlimit", {kInt, kHex}, to(kMachine)},
     {161, "chroot", {kPath}, kRefuse, kForbidden},
@@ -341,8 +369,8 @@ constexpr CallRow kRows[] = {
     {234, "tgkill", {kInt, kInt, kSignal}, to(kSignals)},
     {235, "utimes", {kPath, kHex}, to(kReadOnly), to(kDisk)},
     {236, "vserver", {}, kRefuse},
-    {237, "mbind", {kHex, kLong, kInt, kHex, kLong, kHex}, kPass},
-    {238, "set_mempolicy", {kInt, kHex, kLong}, kPass},
+    {237, "mbind", {kHex, kLong, kInt, kHex, kLong, kHex}, kNewOption.unless(kOldPolicy<2>)},
+    {238, "set_mempolicy", {kInt, kHex, kLong}, kNewOption.unless(kOldPolicy<0>)},
     {239, "get_mempolicy", {kHex, kHex, kLong, kHex, kHex}, kPass},
     {240, "mq_open", {kText, kOpenFlags, kMode, kHex}, kRefuse},
     {241, "mq_unlink", {kText}, kRefuse},
@@ -351,7 +379,7 @@ constexpr CallRow kRows[] = {
     {244, "mq_notify", {kFd, kHex}, kRefuse},
     {245, "mq_getsetattr", {kFd, kHex, kHex}, kRefuse},
     {246, "kexec_load", {kHex, kLong, kHex, kHex}, kRefuse},
-    {247, "waitid", {kInt, kInt, kHex, kHex, kHex}, to(kProcesses)},
+    {247, "waitid", {kInt, kInt, kHex, kHex, kHex}, to(kKernel, kProcesses)},
     {248, "add_key", {kText, kText, kHex, kLong, kInt}, kRefuse, kMissing},
     {249, "request_key", {kText, kText, kText, kInt}, kRefuse, kMissing},
     {250, "keyctl", {kInt, kHex, kHex, kHex, kHex}, kRefuse, kMissing},
@@ -398,7 +426,8 @@ constexpr CallRow kRows[] = {
     {290, "eventfd2", {kInt, kHex}, kPass},
     {291, "epoll_create1", {kHex}, kPass},
     {292, "dup3", {kFd, kFd, kHex}, to(kIo)},
-    {293, "pipe2", {kOutPair, kHex}, kPass},
+    {293, "pipe2", {kOutPair, kHex},
+     kNewOption.unless(kOldFlags<1, O_CLOEXEC | O_NONBLOCK | O_DIRECT>)},
     {294, "inotify_init1", {kHex}, kPass},
     {295, "preadv", {kFd, kOutVector, kInt, kLong}, to(kIo), to(kDisk, kIo)},
     {296, "pwritev", {kFd, kInVector, kInt, kLong}, kPass, to(kDisk)},
@@ -424,19 +453,19 @@ constexpr CallRow kRows[] = {
     {316, "renameat2", {kAt, kPath, kAt, kPath, kHex}, to(kReadOnly), to(kDisk)},
     {317, "seccomp", {kInt, kHex, kHex}, kRefuse, kMissing},
     {318, "getrandom", {kOut, kLong, kHex}, to(kMachine)},
-    {319, "memfd_create", {kText, kHex}, kPass},
+    {319, "memfd_create", {kText, kHex}, kNewOption.unless(kOldFlags<1, kMemfdFlags>)},
     {320, "kexec_file_load", {kFd, kFd, kLong, kHex, kHex}, kRefuse},
     {321, "bpf", {kInt, kHex, kInt}, kRefuse, kMissing},
-    {322, "execveat", {kAt, kExecuted, kWords, kHex, kHex}, to(kProcesses)},
+    {322, "execveat", {kAt, kExecuted, kWords, kHex, kHex}, to(kKernel, kProcesses)},
     {323, "userfaultfd", {kHex}, kRefuse, kMissing},
-    {324, "membarrier", {kInt, kHex, kInt}, kPass},
+    {324, "membarrier", {kInt, kHex, kInt}, to(kKernel).unless(kOldBarrier)},
     {325, "mlock2", {kHex, kLong, kHex}, to(kMachine)},
     {326, "copy_file_range", {kFd, kHex, kFd, kHex, kLong, kHex}, kOldKernel, to(kDisk)},
     {327, "preadv2", {kFd, kOutVector, kInt, kLong, kLong, kHex},
      kOldKernel, to(kNet, kDisk).otherwise(kOldKernel)},
     {328, "pwritev2", {kFd, kInVector, kInt, kLong, kLong, kHex},
      kOldKernel, to(kNet, kDisk).otherwise(kOldKernel)},
-    {329, "pkey_mprotect", {kHex, kLong, kHex, kInt}, kPass},
+    {329, "pkey_mprotect", {kHex, kLong, kHex, kInt}, kPass, to(kDisk).unless(kNotWritable)},
     {330, "pkey_alloc", {kHex, kHex}, kNoProtectionKeys},
     {331, "pkey_free", {kInt}, kPass},
     {332, "statx", {kAt, kAsked, kHex, kHex, kHex}, to(kPaths).unless(kLikeFstat<2>), to(kDisk)},

@@ -60,6 +60,7 @@ enum class Handler : std::uint8_t {
   kFutexes,
   kIo,
   kIpc,
+  kKernel,
   kMachine,
   kOptions,
   kPairs,
@@ -79,7 +80,7 @@ struct Condition {
   std::span<const Word> values;
   const char* text;                 // for the manual, after "pass"
   bool is_negated = false;          // only with one value and all bits
-  const Condition* also = nullptr;  // must hold too; it has one value, and is not negated
+  const Condition* also = nullptr;  // must hold too; it has one value
 };
 
 // A call that meets `passes_if` goes to the kernel without a stop. Otherwise the handlers see it in

@@ -138,6 +138,9 @@ void trap_cpuid(Thread& thread);
 // Returns false unless the thread is at rdtsc, rdtscp or cpuid.
 bool emulate_instruction(Program& program, Thread& thread);
 
+// kernel_calls.cc: options that Linux 5.0 lacks.
+bool handle_kernel_call(Thread& thread, const Call& call);
+
 // limit_calls.cc: limits of resources, and locks of memory.
 bool handle_limit_call(Program& program, Thread& thread, const Call& call);
 std::string limits_text(const Thread& thread);

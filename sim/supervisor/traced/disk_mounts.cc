@@ -13,8 +13,10 @@
 #include <set>
 #include <utility>
 
+#include "sim/supervisor/machine_probe.h"
 #include "sim/supervisor/traced/descriptor.h"
 #include "sim/supervisor/traced/layout_mounts.h"
+#include "sim/supervisor/traced/split_overlay.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -33,19 +35,20 @@ void protect_other_disks(const Host& host) {
 }
 
 // Takes away the view of a temporary folder that the clients share. An overlay on top of it would
-// be one too many in a container. False if Linux allows no overlay there.
-bool uncover_temporary(const char* folder) {
+// be one too many in a container. The view of a checkout may have hidden it already.
+void uncover_temporary(const std::string& folder) {
   struct statfs facts {};
-  return !fs::is_symlink(folder) && ::statfs(folder, &facts) == 0 &&
-         facts.f_type == OVERLAYFS_SUPER_MAGIC && ::umount2(folder, MNT_DETACH) == 0;
+  if (::statfs(folder.c_str(), &facts) == 0 && facts.f_type == OVERLAYFS_SUPER_MAGIC)
+    require_of_machine(::umount2(folder.c_str(), MNT_DETACH) == 0, "unmount " + folder);
 }
 
 // The folders are opened first, because the mount of one may hide another. An image has its own.
 std::map<std::string, Descriptor> open_own_folders(const Host& host) {
   const std::set<std::string> needed = {"/", "/dev", "/etc", "/proc", "/run", "/sys", "/usr"};
   std::map<std::string, Descriptor> folders;
-  for (const char* folder : {"/tmp", "/var/tmp"}) {
-    if (uncover_temporary(folder)) folders.emplace(folder, ::open(folder, O_RDONLY | O_CLOEXEC));
+  for (const std::string& folder : temporary_folders()) {
+    uncover_temporary(folder);
+    folders.emplace(folder, ::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
   }
   if (host.has_image()) return {};
   for (const std::string& folder : host.host_folders) {
@@ -83,10 +86,8 @@ DiskRoots mount_disk(const Host& host) {
   LayoutMounts layout(host);
   for (auto& [folder, real] : own_folders) {
     const std::string layers = fmt::format("{}layers/{}", disk, roots.all.size());
-    const DiskRoot& root = roots.all[folder + "/"] = {DiskRoot::Kind::kOverlay, std::move(real)};
-    require_of_machine(
-        mount_overlay(folder, root, layers),
-        "mount " + folder + " of HOST_FOLDERS, which needs a folder without mounts in it");
+    DiskRoot& root = roots.all[folder + "/"] = {DiskRoot::Kind::kOverlay, std::move(real)};
+    mount_machine_folder(folder, root, layers);
   }
   layout.mount_all(roots);
   return roots;

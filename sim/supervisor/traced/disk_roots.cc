@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
 #include "nodes/base/hash.h"
 #include "sim/supervisor/traced/real_file.h"
@@ -17,6 +18,13 @@ constexpr std::uint64_t kFirstNumberInImage = std::uint64_t{3} << 30;
 constexpr std::uint64_t kFirstHashedNumber = std::uint64_t{1} << 44;
 
 std::string with_slash(const std::string& path) { return path == "/" ? path : path + "/"; }
+
+// The path of the same file in the mount that `root` repeats.
+std::string in_same_volume(const std::pair<const std::string, DiskRoot>& root,
+                           const std::string& real_path) {
+  const std::string& other = root.second.same_as;
+  return other.substr(0, other.size() - 1) + real_path.substr(root.first.size() - 1);
+}
 
 }  // namespace
 
@@ -49,6 +57,7 @@ bool DiskRoots::is_of_layout(const std::string& real_path) const {
 std::optional<std::string> DiskRoots::disk_path_of(const std::string& real_path) const {
   const auto root = innermost(real_path);
   if (root == all.end()) return std::nullopt;
+  if (!root->second.same_as.empty()) return disk_path_of(in_same_volume(*root, real_path));
   if (root->second.kind == DiskRoot::Kind::kOverlay)
     return std::string(kChanges) + (real_path == "/" ? "" : real_path);
   if (root->second.kind != DiskRoot::Kind::kOwn) return std::nullopt;
@@ -68,6 +77,8 @@ std::optional<std::string> DiskRoots::real_path_of(const std::string& disk_path)
 
 bool DiskRoots::has_lower(const std::string& real_path) const {
   const auto root = innermost(real_path);
+  if (root != all.end() && !root->second.same_as.empty())
+    return has_lower(in_same_volume(*root, real_path));
   struct stat file {};
   return root != all.end() && real_path.size() > root->first.size() &&
          ::fstatat(root->second.lower.get(), real_path.c_str() + root->first.size(), &file,
@@ -80,6 +91,8 @@ std::optional<LowerFile> DiskRoots::lower_file(const std::string& real_path,
   const DiskRoot* const root = find(real_path);
   if (root == nullptr || root->kind != DiskRoot::Kind::kOverlay || !root->is_of_layout)
     return std::nullopt;
+  if (!root->same_as.empty())
+    return lower_file(in_same_volume(*innermost(real_path), real_path), real);
   if (root->table != nullptr) {
     const auto listed = root->table->find(real_path == "/" ? "" : real_path);
     if (listed != root->table->end() && (listed->second.mode & S_IFMT) == (real.st_mode & S_IFMT)) {

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "real/images/file_table.h"
 #include "sim/supervisor/traced/descriptor.h"
@@ -27,6 +28,11 @@ struct DiskRoot {
   bool is_of_layout = false;  // then programs see nothing of the machine's file system
   dev_t device = 0;
   const images::FileTable* table = nullptr;  // of an image
+  // Of a further mount of a volume: the key of the root that has its files.
+  std::string same_as = {};
+  // Of a split folder (split_overlay.h): a mount that has caused the split.
+  std::string inner_mount = {};
+  std::vector<dev_t> devices_of_parts = {};
 };
 
 // What programs see of a file in an overlay of the layout, until the host changes it.

@@ -50,6 +50,7 @@ bool offer_call(Handler handler, Program& program, Thread& thread, const Call& c
     case Handler::kFutexes: return handle_futex_call(program, thread, call);
     case Handler::kIo: return handle_file_call(program, thread, call);
     case Handler::kIpc: return handle_ipc_call(program, thread, call);
+    case Handler::kKernel: return handle_kernel_call(thread, call);
     case Handler::kMachine: return handle_machine_call(program, thread, call);
     case Handler::kOptions: return handle_option_call(program, thread, call);
     case Handler::kPairs: return handle_socket_call(program, thread, call);

@@ -48,7 +48,7 @@ class FileModel final : public Model {
     return handle_content_call(mirror_, thread, call) ||
            handle_stat_call(mirror_, shown_, thread, call) ||
            handle_name_call(mirror_, thread, call) ||
-           handle_mapping_call(mirror_, read_only_, thread, call) ||
+           handle_mapping_call(mirror_, has_read_only_mapping_, thread, call) ||
            handle_size_call(mirror_, thread, call) || handle_copy_call(mirror_, thread, call) ||
            handle_attribute_call(mirror_, thread, call) || aio_.handle(thread, call);
   }
@@ -109,7 +109,7 @@ class FileModel final : public Model {
   ShownNumbers shown_{mirror_};
   Aio aio_{mirror_};
   NamedPipes pipes_;
-  ReadOnlyMappings read_only_;
+  bool has_read_only_mapping_ = false;
   Nanos next_report_ = 0;
 };
 

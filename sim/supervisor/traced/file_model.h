@@ -47,9 +47,9 @@ bool handle_size_call(Mirror& mirror, Thread& thread, const Call& call);
 // REQUIRES: the file is on the disk.
 void punch_hole(Mirror& mirror, const RealFile& file, off_t from, off_t to);
 
-// mapping_calls.cc: shared mappings.
-using ReadOnlyMappings = std::map<Word, Word>;  // the end by the start, of any process so far
-bool handle_mapping_call(Mirror& mirror, ReadOnlyMappings& read_only, Thread& thread,
+// mapping_calls.cc: shared mappings. It sets the flag at the first one that mprotect could make
+// writable; until then, that frequent call needs no look at /proc.
+bool handle_mapping_call(Mirror& mirror, bool& has_read_only_mapping, Thread& thread,
                          const Call& call);
 
 // attribute_calls.cc: changes of modes, owners, times and flags.
@@ -60,6 +60,7 @@ struct ShownNumbers {
   explicit ShownNumbers(const Mirror& mirror);
 
   std::map<dev_t, dev_t> devices;
+  dev_t last_device = 0;
   dev_t last_virtual_device = 0;  // up to this one, real times say nothing about contents
   std::map<std::pair<dev_t, ino_t>, ino_t> inodes;
 };

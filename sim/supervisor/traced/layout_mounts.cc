@@ -12,6 +12,7 @@
 #include <map>
 #include <set>
 #include <sstream>
+#include <string_view>
 #include <utility>
 
 #include "nodes/base/percent.h"
@@ -159,9 +160,11 @@ void LayoutMounts::enter_image(DiskRoots& roots) {
   roots.all["/proc/"] = {};
   replace_in_image(devices.path(), "/dev", roots);
   replace_in_image(system.path(), "/sys", roots);
-  // The image keeps its own accounts.
-  for (std::size_t i = 0; kNameFiles[i] != std::string_view("/etc/shadow"); ++i)
-    replace_in_image(hosts_folder_.path() + "/" + name_file_of(i), kNameFiles[i], roots);
+  for (std::size_t i = 0; i < std::size(kNameFiles); ++i) {
+    // The image keeps its own accounts.
+    if (kNameFiles[i] != std::string_view("/etc/shadow"))
+      replace_in_image(hosts_folder_.path() + "/" + name_file_of(i), kNameFiles[i], roots);
+  }
   fs::remove("/etc/hostname");
   std::ofstream("/etc/hostname") << host_.name() << "\n";
 }
@@ -176,6 +179,45 @@ std::string LayoutMounts::prepare_volume(const HostMount& mount, const DiskRoots
       below != nullptr && below->table != nullptr && roots.has_lower(mount.target))
     copy_from_image(roots, mount.target, files);
   return files;
+}
+
+// Of the mounts of one volume, the one that gives its files their paths on the disk. A start
+// restores the files through it, and the volume begins with the image's files at its target.
+const LayoutMounts::Opened& LayoutMounts::main_mount_of(const Opened& one) const {
+  const auto rank = [this](const HostMount& mount) {
+    if (!host_.has_image()) return std::pair(!mount.is_read_only, false);
+    const images::FileTable& table = table_of_image(host_.layout().image);
+    const auto inner = table.upper_bound(mount.target + "/");
+    return std::pair(!mount.is_read_only,
+                     inner != table.end() && inner->first.starts_with(mount.target + "/"));
+  };
+  if (one.mount.kind != HostMount::Kind::kOwn || one.mount.source.empty()) return one;
+  const Opened* main = nullptr;
+  for (const Opened& other : mounts_) {
+    if (other.mount.kind != one.mount.kind || other.mount.source != one.mount.source) continue;
+    if (main == nullptr || rank(other.mount) > rank(main->mount)) main = &other;
+  }
+  return *main;
+}
+
+// Files below an inner mount would have the paths of the volume's own on the disk.
+void LayoutMounts::mount_again(HostMount& mount, const HostMount& main, DiskRoots& roots) const {
+  mount.target = make_mount_point(mount.target, /*is_folder=*/true);
+  check_mount(mount, Descriptor());
+  for (const Opened& other : mounts_) {
+    const std::string& inner = other.mount.target;
+    if (!inner.starts_with(mount.target + "/") && !inner.starts_with(main.target + "/")) continue;
+    throw Stopped{"cannot-start",
+                  fmt::format("cannot mount on {}: it is inside the volume {}, which this service "
+                              "mounts twice; mount that volume once, or choose another target",
+                              inner, mount.source)};
+  }
+  if (mount.target == main.target) return;
+  bind_at(main.target, mount.target);
+  roots.all[mount.target + "/"] = {.kind = DiskRoot::Kind::kOverlay,
+                                   .is_of_layout = true,
+                                   .device = roots.all.at(main.target + "/").device,
+                                   .same_as = main.target + "/"};
 }
 
 void LayoutMounts::mount_one(Opened& one, DiskRoots& roots) {
@@ -213,7 +255,17 @@ void LayoutMounts::mount_one(Opened& one, DiskRoots& roots) {
 
 void LayoutMounts::mount_all(DiskRoots& roots) {
   if (host_.has_image()) enter_image(roots);
-  for (Opened& one : mounts_) mount_one(one, roots);
+  std::map<const Opened*, const Opened*> repeated;
+  for (Opened& one : mounts_) {
+    const Opened& main = main_mount_of(one);
+    if (&main != &one) repeated[&one] = &main;
+  }
+  for (Opened& one : mounts_) {
+    if (!repeated.contains(&one)) mount_one(one, roots);
+  }
+  for (Opened& one : mounts_) {
+    if (repeated.contains(&one)) mount_again(one.mount, repeated.at(&one)->mount, roots);
+  }
   if (roots.is_of_layout("/run")) {
     replace_in_image(hosts_folder_.path(), kHostsFolder, roots);
     mount_memory(make_mount_point(kProcLists, /*is_folder=*/true));

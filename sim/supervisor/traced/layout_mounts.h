@@ -24,7 +24,9 @@ class LayoutMounts {
   };
 
   void enter_image(DiskRoots& roots);
+  const Opened& main_mount_of(const Opened& one) const;
   void mount_one(Opened& one, DiskRoots& roots);
+  void mount_again(HostMount& mount, const HostMount& main, DiskRoots& roots) const;
   std::string prepare_volume(const HostMount& mount, const DiskRoots& roots) const;
   std::string next_layers();
 

@@ -10,6 +10,6 @@ constexpr long kFaccessat2 = 439;
 constexpr long kEpollPwait2 = 441;
 constexpr long kMountSetattr = 442;
 constexpr int kIpv6MulticastAll = 29;
-constexpr int kPrGetAuxv = 0x41555856;
+constexpr unsigned kMapDroppable = 8;
 
 }  // namespace plumbline::programs::supervisor

@@ -71,22 +71,21 @@ void sync_ranges(Mirror& mirror, Thread& thread, std::vector<MappedRange> ranges
   }
 }
 
-void map(Mirror& mirror, ReadOnlyMappings& read_only, Thread& thread, const Call& call) {
+void map(Mirror& mirror, bool& has_read_only_mapping, Thread& thread, const Call& call) {
   const long address = attempt_mapping(mirror.program, thread, call);
   if (address < 0 || (call.args[3] & MAP_SHARED) == 0) return;
   const RealFile file = find_file(mirror.program, thread, call, {.folder = 4});
   if (file.record == nullptr) return;
   mirror.report_read(file, static_cast<std::int64_t>(call.args[5]), call.args[1]);
   if (call.args[2] & PROT_WRITE) return mirror.watch_pages(file);
-  read_only[address] = std::max(read_only[address], address + call.args[1]);
+  has_read_only_mapping = true;
 }
 
-void make_writable(Mirror& mirror, const ReadOnlyMappings& read_only, const Thread& thread,
+// mremap and fork move mappings unseen, so only the process's present ones can tell.
+void make_writable(Mirror& mirror, bool has_read_only_mapping, const Thread& thread,
                    const Call& call) {
   mirror.program.scheduler.make_call_instant();
-  const auto overlaps = [&](const auto& range) { return range.second > call.args[0]; };
-  if (std::none_of(read_only.begin(), read_only.lower_bound(call.args[0] + call.args[1]), overlaps))
-    return;
+  if (!has_read_only_mapping) return;
   for (const MappedRange& range : mapped_ranges(thread, call))
     mirror.watch_pages(file_of(mirror, range));
 }
@@ -101,12 +100,16 @@ void remove_pages(Mirror& mirror, Thread& thread, const Call& call) {
 
 }  // namespace
 
-bool handle_mapping_call(Mirror& mirror, ReadOnlyMappings& read_only, Thread& thread,
+bool handle_mapping_call(Mirror& mirror, bool& has_read_only_mapping, Thread& thread,
                          const Call& call) {
   switch (call.number) {
-    case SYS_mmap: map(mirror, read_only, thread, call); break;
-    case SYS_mprotect: make_writable(mirror, read_only, thread, call); break;
-    case SYS_madvise: remove_pages(mirror, thread, call); break;
+    case SYS_mmap: map(mirror, has_read_only_mapping, thread, call); break;
+    case SYS_mprotect:
+    case SYS_pkey_mprotect: make_writable(mirror, has_read_only_mapping, thread, call); break;
+    case SYS_madvise:
+      if (call.int_arg(2) != MADV_REMOVE) return false;
+      remove_pages(mirror, thread, call);
+      break;
     case SYS_msync:
       if ((call.args[2] & MS_SYNC) != 0 && thread.attempt(call) == 0)
         sync_ranges(mirror, thread, mapped_ranges(thread, call));

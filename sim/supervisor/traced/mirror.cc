@@ -32,7 +32,9 @@ file_note::Attributes attributes_of(const RealFile& file) {
 
 // Linux grants this lease only to the last open of a file. A mapping counts as one.
 bool is_open_elsewhere(const Descriptor& file) {
-  return ::fcntl(file.get(), F_SETLEASE, F_WRLCK) != 0 && errno == EAGAIN;
+  if (::fcntl(file.get(), F_SETLEASE, F_WRLCK) == 0) return false;
+  require_of_machine(errno == EAGAIN, "take a lease, which shows whether a removed file is open");
+  return true;
 }
 
 // Any change of attributes lets an overlay copy a file, which may then have another inode. A folder

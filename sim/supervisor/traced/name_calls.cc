@@ -16,6 +16,7 @@
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/file_model.h"
 #include "sim/supervisor/traced/linux_fs.h"
+#include "sim/supervisor/traced/split_overlay.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -75,6 +76,7 @@ bool open_file(Mirror& mirror, Thread& thread, const Call& call) {
     mirror.copy_up(old);
   if (flags & O_TRUNC) mirror.report_pages(old);
   const long result = thread.complete(call.with(2, flags & ~Word{O_DIRECT}));
+  check_change(mirror.roots(), path, result);
   if (result == -EROFS) log_read_only(mirror.program, thread.read_text(call.args[1]));
   if (result < 0) return true;
   const auto descriptor = static_cast<int>(result);
@@ -100,6 +102,7 @@ void add_name(Mirror& mirror, Thread& thread, const Call& call, const PathArgume
     mirror.require_space(find_parent(path), find_file(path).exists());
   copy_up_parent(mirror, path);
   const long result = thread.complete(call);
+  check_change(mirror.roots(), path, result);
   if (result == -EROFS) log_read_only(mirror.program, thread.read_text(call.args[where.path]));
   if (result != 0) return;
   RealFile file = find_file(path, /*follows_link=*/false);
@@ -113,7 +116,9 @@ void add_name(Mirror& mirror, Thread& thread, const Call& call, const PathArgume
 
 void add_link(Mirror& mirror, Thread& thread, const Call& call, const PathArgument& source,
               const PathArgument& target) {
-  find_for_change(mirror, locate(mirror.program, thread, call, source),
+  const std::string from = locate(mirror.program, thread, call, source);
+  check_move(mirror.roots(), from, locate(mirror.program, thread, call, target));
+  find_for_change(mirror, from,
                   call.number == SYS_linkat && (call.args[4] & AT_SYMLINK_FOLLOW) != 0);
   add_name(mirror, thread, call, target);
 }
@@ -139,7 +144,9 @@ void remove_name(Mirror& mirror, Thread& thread, const Call& call, const PathArg
   const RealFile file = find_for_change(mirror, locate(mirror.program, thread, call, where));
   const std::string path = file.path();
   const std::optional<std::string> name = mirror.name_on_disk(file);
-  if (thread.complete(call) != 0) return;
+  const long result = thread.complete(call);
+  check_change(mirror.roots(), path, result);
+  if (result != 0) return;
   mirror.hide_lower(file, path);
   if (name) mirror.send(file_note::Remove{*name});
   mirror.release(file);
@@ -156,8 +163,11 @@ void rename_now(Mirror& mirror, Thread& thread, const Call& call, const std::str
   // The rename may publish what the program has written to a mapping.
   if (mirror.has_observer() && S_ISDIR(moved.status.st_mode)) mirror.report_all_pages();
   if (mirror.has_observer()) mirror.report_pages(moved);
+  check_move(mirror.roots(), from, to);
+  const long result = thread.complete(call);
+  check_change(mirror.roots(), from, result);
   // A rename between two names of one file does nothing.
-  if (thread.complete(call) != 0 || moved.path() == old_path) return;
+  if (result != 0 || moved.path() == old_path) return;
   const std::string path = moved.path();
   const auto finish = [&mirror, &thread, path](const file_note::Done&) {
     change_folder(mirror, thread, path);

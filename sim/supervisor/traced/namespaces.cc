@@ -22,6 +22,7 @@
 #include "sim/supervisor/lines.h"
 #include "sim/supervisor/machine_probe.h"
 #include "sim/supervisor/traced/linux_numbers.h"
+#include "sim/supervisor/traced/split_overlay.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -38,6 +39,12 @@ void require(bool has_worked, const std::string& what) {
   if (has_worked) return;
   throw Stopped{"cannot-trace", fmt::format("cannot {} for simulated hosts: {}; {}", what,
                                             std::strerror(errno), remedy_for_namespaces())};
+}
+
+Descriptor hold(const char* path) {
+  const int file = ::open(path, O_RDONLY | O_CLOEXEC);
+  require(file >= 0, std::string("open ") + path);
+  return Descriptor(file);
 }
 
 bool write_file(const fs::path& path, const std::string& text) {
@@ -127,16 +134,8 @@ void mount_run(std::int64_t servers) {
 
 // The folder becomes writable and keeps its files, among which may be the script or the server.
 void mount_temporary(const std::string& folder) {
-  if (!fs::is_directory(fs::symlink_status(folder))) return;
-  const std::string own = kHostsFolder + ("/.changes" + folder);
-  for (const char* part : {"/upper", "/work"}) fs::create_directories(own + part);
-  fs::permissions(own + "/upper", fs::perms::all | fs::perms::sticky_bit);
-  const std::string options =
-      fmt::format("lowerdir={0},upperdir={1}/upper,workdir={1}/work,userxattr", folder, own);
-  if (::mount("overlay", folder.c_str(), "overlay", 0, options.c_str()) == 0) return;
-  // Linux refuses an overlay of a folder that has mounts. Its old files then stay read-only.
-  cover(folder, "1777");
-  for (const fs::path& name : hidden_names()) uncover(folder, name);
+  DiskRoot shared{DiskRoot::Kind::kOverlay, hold(folder.c_str())};
+  mount_machine_folder(folder, shared, kHostsFolder + ("/.changes" + folder));
 }
 
 // `su` needs an entry for its user, and only the real root could read the machine's.
@@ -164,14 +163,7 @@ void mount_names(const std::vector<HostLayout>& servers) {
   }
 }
 
-Descriptor hold(const char* path) {
-  const int file = ::open(path, O_RDONLY | O_CLOEXEC);
-  require(file >= 0, std::string("open ") + path);
-  return Descriptor(file);
-}
-
-}  // namespace
-
+// Makes this process root of a user namespace, in which the machine's files are read-only.
 bool enter_user_namespace() {
   const std::string user = fmt::format("0 {} 1", ::geteuid()),
                     group = fmt::format("0 {} 1", ::getegid());
@@ -179,6 +171,8 @@ bool enter_user_namespace() {
          write_file("/proc/self/uid_map", user) && write_file("/proc/self/gid_map", group) &&
          change_mounts("/", kReadOnly | kNoDevices, 0, kRecursive);
 }
+
+}  // namespace
 
 void leave_machine(const std::vector<HostLayout>& servers) {
   require(enter_user_namespace(), "create a user namespace");
@@ -191,7 +185,7 @@ void leave_machine(const std::vector<HostLayout>& servers) {
   mount_devices();
   mount_kernel_files();
   mount_run(std::ssize(servers));
-  for (const char* folder : {"/tmp", "/var/tmp"}) mount_temporary(folder);
+  for (const std::string& folder : temporary_folders()) mount_temporary(folder);
   mount_names(servers);
 }
 

@@ -11,10 +11,8 @@
 
 namespace plumbline::programs::supervisor {
 
-// Makes this process root of a user namespace, in which the machine's files are read-only. Returns
-// false if that is forbidden.
-bool enter_user_namespace();
-// Also mounts what all hosts share. Throws Stopped.
+// Makes this process root of a user namespace, in which the machine's files are read-only, and
+// mounts what all hosts share. Throws Stopped.
 void leave_machine(const std::vector<HostLayout>& servers);
 // After that: mounts the view, unless it is there already. Throws Stopped.
 void show_checkout(const real::FolderView& view);

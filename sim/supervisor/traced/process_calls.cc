@@ -13,7 +13,6 @@
 
 #include "nodes/base/assert.h"
 #include "sim/supervisor/traced/calls.h"
-#include "sim/supervisor/traced/linux_numbers.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -97,7 +96,6 @@ void handle_prctl(Thread& thread, const Call& call) {
     case PR_SET_PDEATHSIG: thread.death_signal = call.int_arg(1); break;
     case PR_GET_PDEATHSIG: thread.store(call.args[1], thread.death_signal); break;
     case PR_SET_PTRACER: break;
-    case kPrGetAuxv: return thread.answer(-EINVAL);  // it has the address of the kernel's vDSO
     default: return;
   }
   thread.answer(0);

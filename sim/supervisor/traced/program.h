@@ -61,8 +61,9 @@ struct Thread : Tracee {
   std::function<void(WokenBy)> on_wake;  // completes the call in which the thread waits
   // What a blocked call needs when the thread repeats it.
   std::optional<Nanos> poll_deadline;
-  Word bytes_written = 0;  // or received, with MSG_WAITALL
-  int blocked_on = -1;     // the descriptor of a transfer
+  Word bytes_written = 0;    // or received, with MSG_WAITALL
+  int blocked_on = -1;       // the descriptor of a transfer
+  ThreadId lock_holder = 0;  // the process whose lock has last blocked its F_SETLKW
   // What the call in which it waits returns after SIGSTOP and SIGCONT. Without this, it goes on.
   std::optional<long> result_after_stop;
   Word scratch = 0;  // PATH_MAX bytes of its memory, for the arguments of an attempt

@@ -13,6 +13,7 @@
 #include "sim/supervisor/traced/file_io.h"
 #include "sim/supervisor/traced/file_model.h"
 #include "sim/supervisor/traced/linux_fs.h"
+#include "sim/supervisor/traced/split_overlay.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -25,7 +26,9 @@ void truncate_file(Mirror& mirror, Thread& thread, const Call& call, const PathA
   mirror.copy_up(before);
   fail_unless(size <= kFileBytesMax || !mirror.is_on_disk(before), EFBIG);
   if (size >= 0) mirror.report_pages(before, size);
-  if (thread.complete(call) != 0) return;
+  const long result = thread.complete(call);
+  check_change(mirror.roots(), before.handle.path(), result);
+  if (result != 0) return;
   RealFile file = find_file(mirror.program, thread, call, where);
   if (file.record == nullptr && file.status.st_nlink == 0) return;  // of memfd_create
   file.status.st_size = before.status.st_size;

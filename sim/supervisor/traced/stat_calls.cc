@@ -24,7 +24,9 @@ namespace {
 constexpr dev_t kProcDevice = 1;
 
 dev_t show_device(ShownNumbers& shown, dev_t real) {
-  return shown.devices.emplace(real, shown.devices.size() + 1).first->second;
+  dev_t& number = shown.devices[real];
+  if (number == 0) number = ++shown.last_device;
+  return number;
 }
 
 // A file of the machine keeps its time, because Python compares it with that in the compiled file.
@@ -134,10 +136,13 @@ ShownNumbers::ShownNumbers(const Mirror& mirror) {
     show_device(*this, find_file(path).status.st_dev);
   for (std::int64_t node = 1; node <= host.servers; ++node)
     show_device(*this, find_file(folder_of_host(node)).status.st_dev);
-  last_virtual_device = devices.size();
+  last_virtual_device = last_device;
   // Each start mounts these anew, and they must keep their numbers.
-  for (const auto& [path, root] : mirror.roots().all)
-    show_device(*this, root.device != 0 ? root.device : find_file(path).status.st_dev);
+  for (const auto& [path, root] : mirror.roots().all) {
+    const dev_t number =
+        show_device(*this, root.device != 0 ? root.device : find_file(path).status.st_dev);
+    for (const dev_t part : root.devices_of_parts) devices[part] = number;
+  }
 }
 
 bool handle_stat_call(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call) {

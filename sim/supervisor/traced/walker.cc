@@ -13,9 +13,11 @@
 #include <cerrno>
 #include <csignal>
 #include <cstddef>
+#include <string>
 #include <string_view>
 #include <utility>
 
+#include "sim/supervisor/machine_probe.h"
 #include "sim/supervisor/traced/cycle.h"
 #include "sim/supervisor/traced/spin.h"
 
@@ -23,6 +25,12 @@ namespace plumbline::programs::supervisor {
 namespace {
 
 constexpr int kStepsOfBreakpoint = 2;  // to set and to clear one
+constexpr Word kEndOfUserSpace = (Word{1} << 47) - kPageBytes;
+
+Stopped cannot_preempt(const std::string& lack, const std::string& remedy) {
+  return {"cannot-trace", "the fault preempt needs " + lack + ", which this machine lacks; " +
+                              remedy + ", or name other faults with --faults"};
+}
 
 struct Instruction {
   enum Kind {
@@ -120,7 +128,7 @@ class Walker {
     return ::ptrace(PTRACE_PEEKDATA, thread_.tid(), thread_.registers().rsp, 0);
   }
 
-  // For a leap that the walk can do without, as it must on a machine without breakpoints.
+  // For a leap that the walk can do without.
   bool aim_at(Word address) {
     target_ = address;
     return !vain_leaps_.contains(address) && set_breakpoint(address);
@@ -138,7 +146,9 @@ class Walker {
 
   bool set_breakpoint(Word address) {
     end_.steps += kStepsOfBreakpoint;
-    return address != 0 && set_debug_register(0, address) && set_debug_register(7, 1);
+    if (address == 0 || address >= kEndOfUserSpace) return false;
+    if (set_debug_register(0, address) && set_debug_register(7, 1)) return true;
+    throw cannot_preempt("breakpoints of the processor", kRemedyForBreakpoints);
   }
 
   // Runs freely to the breakpoint, and clears it. The address 0 stands for the end of the next
@@ -221,6 +231,8 @@ bool can_walk(const Thread& thread) {
 }
 
 WalkEnd take_walk(Program& program, Thread& thread, const Walk& walk, std::set<Word>& vain_leaps) {
+  // A site is an address, so no seed would repeat.
+  if (!has_fixed_addresses()) throw cannot_preempt("fixed addresses", kRemedyForAddresses);
   return Walker(program, thread, vain_leaps).take(walk);
 }
 

@@ -2,6 +2,7 @@
 the refused calls."""
 
 import json
+import os
 import shutil
 
 import support
@@ -103,11 +104,11 @@ class Refusals(Case):
 
     def test_a_failure_says_so_if_its_second_run_was_ended(self):
         # The lockstep node counts its starts: the preflight and the seed, and then both again.
+        os.mkfifo(self.folder / "starts")
+        self.enterContext(open(self.folder / "starts", "r+b", buffering=0)).write(b"..." + b"!" * 9)
         self.node(start="""
-with open("starts", "a") as starts:
-    if starts.tell() == 3:
-        os.kill(os.getpid(), 9)
-    starts.write("!")
+if os.read(os.open("starts", os.O_RDONLY), 1) == b"!":
+    os.kill(os.getpid(), 9)
 for line in sys.stdin:
     message = json.loads(line)
     if body := message.get("body"):

@@ -23,8 +23,6 @@ constexpr long kCalls[] = {
     SYS_sendfile, SYS_bind,        SYS_listen,      SYS_accept,     SYS_accept4,    SYS_connect,
     SYS_shutdown, SYS_getsockname, SYS_getpeername, SYS_setsockopt, SYS_getsockopt, SYS_ioctl};
 
-constexpr int kMultipathTcp = 262;  // IPPROTO_MPTCP, which older headers lack
-
 bool has_model(int family, int type, int protocol) {
   if (family == AF_NETLINK) return protocol == NETLINK_ROUTE;
   if (family != AF_INET && family != AF_INET6) return false;
@@ -116,10 +114,7 @@ class SocketModel : public Model {
     if (family == AF_UNIX) return false;
     const Word flags = call.args[1] & (SOCK_NONBLOCK | SOCK_CLOEXEC);
     const int type = family == AF_NETLINK ? SOCK_RAW : static_cast<int>(call.args[1] & ~flags);
-    if (const int protocol = call.int_arg(2); protocol == kMultipathTcp) {
-      // Each listener of Go tries this first, and then takes TCP. A note would mislead.
-      thread.answer(-EPROTONOSUPPORT);
-    } else if (!has_model(family, type, protocol)) {
+    if (const int protocol = call.int_arg(2); !has_model(family, type, protocol)) {
       const std::string what =
           fmt::format("socket with family {}, type {} and protocol {}", family, type, protocol);
       fail_and_log(program_, thread, EPROTONOSUPPORT, refused(what, "it fails"));

@@ -15,6 +15,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdio>
 #include <cstring>
 #include <initializer_list>
@@ -198,6 +199,34 @@ HOST_CASE(a_lock_of_a_file_waits_for_its_holder) {
   close(file);
   SHOW(status_of(child));
 }
+
+// Each process holds a lock that the other wants. With `F_RDLCK`, both upgrade the same byte.
+void wait_in_a_cycle(short first) {
+  static int file;
+  static short type;
+  static const auto lock = [](short kind, off_t byte) {
+    const struct flock range = {.l_type = kind, .l_start = type == F_RDLCK ? 0 : byte, .l_len = 1};
+    return fcntl(file, F_SETLKW, &range);
+  };
+  file = make("f");
+  type = first;
+  pipe(ends);
+  lock(type, 0);
+  const pid_t child = in_child([] {
+    lock(type, 1);
+    write(ends[1], "!", 1);
+    if (lock(F_WRLCK, 0) != 0) _exit(errno);
+  });
+  read(ends[0], bytes, 1);
+  nap();
+  // The later of the two requests fails.
+  const int error = lock(F_WRLCK, 1) != 0 ? errno : 0;
+  close(file);
+  SHOW(error + WEXITSTATUS(status_of(child)));
+}
+
+HOST_CASE(a_cycle_of_locks_is_a_deadlock) { wait_in_a_cycle(F_WRLCK); }
+HOST_CASE(two_upgrades_of_a_lock_are_a_deadlock) { wait_in_a_cycle(F_RDLCK); }
 
 HOST_CASE(a_watch_sees_a_new_file) {
   const int watcher = inotify_init();

@@ -21,6 +21,7 @@ const char* name_of(Handler handler) {
     case Handler::kFutexes: return "futexes";
     case Handler::kIo: return "descriptors";
     case Handler::kIpc: return "IPC";
+    case Handler::kKernel: return "kernel";
     case Handler::kMachine: return "machine";
     case Handler::kOptions: return "options";
     case Handler::kPairs: return "local sockets";
@@ -36,8 +37,11 @@ const char* name_of(Handler handler) {
 }
 
 std::string describe(const Treatment& treatment) {
-  static const std::map<int, std::string> errors = {
-      {ENOSPC, "ENOSPC"}, {ENOSYS, "ENOSYS"}, {EPERM, "EPERM"}, {EROFS, "EROFS"}};
+  static const std::map<int, std::string> errors = {{EINVAL, "EINVAL"},
+                                                    {ENOSPC, "ENOSPC"},
+                                                    {ENOSYS, "ENOSYS"},
+                                                    {EPERM, "EPERM"},
+                                                    {EROFS, "EROFS"}};
   std::string text;
   const auto add = [&](const std::string& part) {
     text += (text.empty() ? "" : "; otherwise ") + part;

@@ -6,6 +6,7 @@ Needs root, for mmdebstrap and chroot, and this machine's sources of Debian.
 """
 
 import os
+import re
 import shutil
 import subprocess
 
@@ -52,6 +53,29 @@ class WithApt(WithSources):
         self.expect_success("./dev build release test_nodes_storage")
         self.expect_success("ctest --test-dir build/release --output-on-failure --no-tests=error "
                             "-R 'test_nodes_storage|nodes_storage_library'")
+
+
+class WithLibraries(debian_test.InNewDebian):
+    """Builds nothing: this machine's plumbline runs with the C library, the C++ library and the
+    allocator of the new system, as after an upgrade. Libraries that it lacks are copied."""
+
+    suite = WithSources.suite
+
+    def test_the_seeds_of_the_readme_have_their_verdicts_and_traces(self):
+        self.inside("apt-get install -y libjemalloc2 libstdc++6")
+        program = self.build / "build/release/bin/plumbline"
+        home = self.root / "empty"
+        shutil.copy(program, home)
+        shutil.copytree(self.build / "scenarios/suites", home / "scenarios/suites")
+        known = self.inside("ldconfig -p").stdout.split()
+        for name, path in re.findall(r"(\S+) => (/\S+)", self.call("ldd", program).stdout):
+            if name not in known:
+                shutil.copy(path, home / name)
+        bug = "scenarios/suites/control/drifting-lease.json --seeds 3 --out bug"
+        self.inside("LD_LIBRARY_PATH=/empty ./plumbline sim")
+        self.inside(f"LD_LIBRARY_PATH=/empty ./plumbline sim {bug}", code=1)
+        replayed = self.call(program, "replay", home / "bug/runs/drifting-lease-0x1", code=1)
+        self.assertIn("identical to the recorded run", replayed.stdout)
 
 
 class WithConda(WithSources):

@@ -27,8 +27,11 @@ def debian_sources(suite):
     """The texts of this machine's sources for the release `suite`, without those of others."""
     files = [pathlib.Path("/etc/apt/sources.list"),
              pathlib.Path("/etc/apt/sources.list.d/debian.sources")]
-    return {file.name: file.read_text().replace(OWN_SUITE, suite)
-            for file in files if file.exists()}
+    texts = {file.name: file.read_text() for file in files if file.exists()}
+    if suite == "unstable":  # which has no suites for updates or security
+        mirror = re.search(r"(?m)^(?:URIs:|deb) .*?(\w+://\S+)", "".join(texts.values()))[1]
+        return {"sources.list": f"deb {mirror} unstable main\n"}
+    return {name: text.replace(OWN_SUITE, suite) for name, text in texts.items()}
 
 
 class Lintian(installed.Case):

@@ -70,6 +70,7 @@ STEPS = {
     "archive": run_commands("test archive"),
     "conda": run_commands("test conda"),
     "debian": run_commands("test debian trixie"),
+    "unstable": run_commands("test unstable"),
 }
 
 

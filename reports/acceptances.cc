@@ -29,32 +29,51 @@ std::string mistake_in(const Acceptance& line) {
   return {};
 }
 
+bool is_finer(const TrackedFailure& failure, const std::string& coarser) {
+  return failure.former_identities.contains(coarser) || refines(failure.identity, coarser);
+}
+
 // Without a memory, a line may be about a rare failure. It is in doubt only if the job fails.
 void note_unmatched(const std::vector<Acceptance>& acceptances, SuiteSummary& summary) {
   const bool has_open =
       std::ranges::count(summary.tracked, "", &TrackedFailure::accepted_until) > 0;
   if (!has_open && !summary.has_memory) return;
   for (const Acceptance& line : acceptances) {
-    if (std::ranges::count(summary.tracked, line.identity, &TrackedFailure::identity) > 0) continue;
+    const auto is_about = [&](const TrackedFailure& failure) {
+      return failure.identity == line.identity || is_finer(failure, line.identity);
+    };
+    if (std::ranges::any_of(summary.tracked, is_about)) continue;
     summary.notes.push_back(shortened(line.identity, 200) +
                             " is accepted, but matches no failure; copy an identity exactly, "
                             "without quotes, commas or wildcards");
   }
 }
 
-// A line from a version up to 0.5.0 stands for the failures that had its identity then.
-std::vector<Acceptance> with_present_identities(const std::vector<Acceptance>& given,
-                                                const SuiteSummary& summary) {
-  std::vector<Acceptance> lines;
-  for (const Acceptance& line : given) {
-    const std::size_t before = lines.size();
-    for (const TrackedFailure& failure : summary.tracked) {
-      if (failure.identity == line.identity || failure.former_identities.contains(line.identity))
-        lines.emplace_back(line).identity = failure.identity;
-    }
-    if (lines.size() == before) lines.push_back(line);
+// A line from an earlier release may have a coarser identity, which several failures share. It
+// counts for one of them: for the heir of its entry in a ledger, or else if only one has occurred.
+// Returns the identity that the line counts for.
+std::string resolve_line(const std::string& given, SuiteSummary& summary) {
+  std::vector<TrackedFailure*> heirs;
+  std::vector<TrackedFailure*> renamed;
+  std::string finer;
+  for (TrackedFailure& failure : summary.tracked) {
+    if (failure.identity == given) return given;
+    if (failure.inherited == given) heirs.push_back(&failure);
+    if (failure.former_identities.contains(given)) renamed.push_back(&failure);
+    if (is_finer(failure, given)) finer += " " + failure.identity;
   }
-  return lines;
+  if (heirs.empty() && renamed.size() == 1 && renamed.front()->inherited.empty()) heirs = renamed;
+  if (!heirs.empty()) {
+    heirs.front()->inherited = given;
+    summary.notes.push_back(given + " is accepted, and now counts only for " +
+                            heirs.front()->identity + "; write that identity in its place");
+    return heirs.front()->identity;
+  }
+  if (!finer.empty()) {
+    summary.notes.push_back(given + " is accepted, but does not tell failures apart; write the " +
+                            "ones that you mean in its place:" + finer);
+  }
+  return given;
 }
 
 }  // namespace
@@ -79,8 +98,9 @@ checker::Result<std::vector<Acceptance>> parse_acceptances(std::string_view text
 
 void accept_failures(const std::vector<Acceptance>& given, const std::string& today,
                      SuiteSummary& summary) {
-  const std::vector<Acceptance> acceptances = with_present_identities(given, summary);
-  for (const Acceptance& line : acceptances) {
+  std::vector<Acceptance> acceptances = given;
+  for (Acceptance& line : acceptances) {
+    line.identity = resolve_line(line.identity, summary);
     std::string& until = summary.acceptances[line.identity];
     until = std::max(until, line.until);
   }

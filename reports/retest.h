@@ -27,6 +27,8 @@ struct Retest {
   // For a failure at a crash point: how many points were checked again. The neighbours are their
   // cases.
   std::optional<Share> crash_points = {};
+  // What this release calls the failure, in the first run that has it. Empty if none has.
+  std::string identity = {};
 
   Share now() const;
   // Only passes speak for a fix: another failure may have ended a run before this one could show.

@@ -203,9 +203,10 @@ class Collector {
   // Each counts for its group as if it were the verdict of the seed.
   void further_failures(Json json, std::uint64_t seed) {
     const Json all = member(json, "further_failures");
-    for (const char* name : {"further_failures", "former_identity", "stacks"}) json.erase(name);
+    for (const char* name : {"further_failures", "stacks"}) json.erase(name);
     for (const Json& failure : all) {
       if (!failure.is_object()) continue;
+      json.erase("former_identity");
       json.update(failure);
       cluster(json, seed_line(json, seed, SeedVerdict::kViolation));
     }

@@ -61,6 +61,10 @@ std::string TrackedFailure::status() const {
          (accepted_until.empty() ? "" : ", accepted until " + accepted_until);
 }
 
+bool refines(std::string_view identity, const std::string& coarser) {
+  return identity.starts_with(coarser + "/with:");
+}
+
 Json tracked_json(const std::vector<TrackedFailure>& failures) {
   Json list = Json::array();
   for (const TrackedFailure& failure : failures) {
@@ -80,6 +84,7 @@ Json tracked_json(const std::vector<TrackedFailure>& failures) {
                     {"saved_run", failure.saved_run},
                     {"campaigns_back", failure.campaigns_back},
                     {"accepted_before_return", failure.accepted_before_return},
+                    {"inherited", failure.inherited},
                     {"accepted_until", failure.accepted_until}});
   }
   return list;
@@ -100,7 +105,8 @@ std::vector<TrackedFailure> tracked_in(const Json& list) {
                            .last = occasion_in(member(json, "last")),
                            .saved_run = text_in(json, "saved_run"),
                            .campaigns_back = count_in(json, "campaigns_back"),
-                           .accepted_before_return = text_in(json, "accepted_before_return")};
+                           .accepted_before_return = text_in(json, "accepted_before_return"),
+                           .inherited = text_in(json, "inherited")};
     for (const Json& name : member(json, "scenarios")) {
       if (name.is_string()) failure.scenarios.insert(name.get<std::string>());
     }

@@ -55,9 +55,11 @@ struct TrackedFailure {
   // Campaigns since it came back, with the one in which it did. 0 unless it is back.
   std::uint64_t campaigns_back = 0;
   std::string accepted_before_return = {};  // The last day in its line at that time.
-  // Under which a version up to 0.5.0 has known its seeds of this campaign.
+  // Those that an earlier release gave to its seeds of this campaign, and this one gives to none.
   std::set<std::string> former_identities = {};
-  std::string adopted = {};  // The one of those whose history it continues from this campaign on.
+  // The coarser identity whose history and acceptance it has inherited. It may be empty.
+  std::string inherited = {};
+  bool inherits_now = false;  // so a ledger still has that history under the coarser identity
 
   // Derives the standing from that of the campaign before, the seeds of this one, and `retest`.
   void observe(const Share& rate, const Occasion& occasion);
@@ -68,6 +70,9 @@ struct TrackedFailure {
   // "known, accepted until 2027-01-31"
   std::string status() const;
 };
+
+// Whether `identity` is `coarser` with a detail, which no release up to 0.6.0 had.
+bool refines(std::string_view identity, const std::string& coarser);
 
 Json tracked_json(const std::vector<TrackedFailure>& failures);
 // Leaves out what is no such failure.

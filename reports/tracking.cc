@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "reports/text.h"
@@ -45,24 +46,42 @@ std::set<std::string> adopt_identities(std::vector<TrackedFailure>& earlier,
   return undecided;
 }
 
-// Up to 0.5.0, the identity of a program's crash came from its log. Each group that would have had
-// such an identity continues its history.
-void adopt_former_identities(std::vector<TrackedFailure>& earlier, const SuiteSummary& summary) {
-  std::vector<TrackedFailure> adopted;
+bool has_former_identity(const Cluster& cluster, const TrackedFailure& old) {
+  return cluster.former_identities.contains(old.identity);
+}
+
+// An entry of an earlier release may have a coarser identity, which several failures share. Only
+// one of them continues its history: that of its saved run. If that run cannot tell, and is not
+// proven to be fixed, it is the only one that has occurred. Returns nothing if there is no heir.
+std::string find_heir(const TrackedFailure& old, const std::vector<TrackedFailure>& earlier,
+                      const RetestFailure& retest, const SuiteSummary& summary) {
+  const auto is_tracked = [&](const std::string& identity) {
+    return std::ranges::count(earlier, identity, &TrackedFailure::identity) > 0;
+  };
+  std::set<std::string> renamed;
+  bool has_candidate = false;
   for (const Cluster& cluster : summary.clusters) {
-    if (std::ranges::count(earlier, cluster.key(), &TrackedFailure::identity) > 0) continue;
-    const auto old = std::ranges::find_if(earlier, [&](const TrackedFailure& failure) {
-      return cluster.former_identities.contains(failure.identity);
-    });
-    if (old == earlier.end()) continue;
-    TrackedFailure& heir = adopted.emplace_back(*old);
-    heir.adopted = std::exchange(heir.identity, cluster.key());
+    if (cluster.key() == old.identity) return {};
+    if (has_former_identity(cluster, old)) renamed.insert(cluster.key());
+    if (has_former_identity(cluster, old) || refines(cluster.key(), old.identity))
+      has_candidate = has_candidate || !is_tracked(cluster.key());
   }
-  std::erase_if(earlier, [&](const TrackedFailure& failure) {
-    return std::ranges::count(summary.clusters, failure.identity, &Cluster::identity) == 0 &&
-           std::ranges::count(adopted, failure.identity, &TrackedFailure::adopted) > 0;
-  });
-  earlier.insert(earlier.end(), adopted.begin(), adopted.end());
+  if (!has_candidate) return {};
+  const checker::Result<Retest> found = retest(old);
+  std::string heir = found ? found.value().identity : "";
+  const bool is_fixed = found && found.value().answer() == Retest::Answer::kFixed;
+  if (heir.empty() && !is_fixed && renamed.size() == 1) heir = *renamed.begin();
+  return is_tracked(heir) ? "" : heir;
+}
+
+void pass_on_histories(std::vector<TrackedFailure>& earlier, const RetestFailure& retest,
+                       const SuiteSummary& summary) {
+  for (TrackedFailure& old : earlier) {
+    const std::string heir = find_heir(old, earlier, retest, summary);
+    if (heir.empty()) continue;
+    old.inherited = std::exchange(old.identity, heir);
+    old.inherits_now = true;
+  }
 }
 
 std::uint64_t seeds_of_scenarios(const TrackedFailure& failure, const SuiteSummary& summary) {
@@ -117,7 +136,7 @@ void track_failures(std::optional<std::vector<TrackedFailure>> earlier, const Re
   summary.has_memory = earlier.has_value();
   std::vector<TrackedFailure> before = std::move(earlier).value_or(std::vector<TrackedFailure>());
   const std::set<std::string> undecided = adopt_identities(before, summary);
-  adopt_former_identities(before, summary);
+  pass_on_histories(before, retest, summary);
   std::map<std::string, TrackedFailure> all;
   for (TrackedFailure& failure : before) {
     if (failure.standing == Standing::kNew) failure.standing = Standing::kKnown;
@@ -128,6 +147,14 @@ void track_failures(std::optional<std::vector<TrackedFailure>> earlier, const Re
     const std::uint64_t seeds = seeds_of_scenarios(failure, summary);
     failure.evidence = with_commas(failed[identity]) + " of " + counted(seeds, "seed");
     if (failed[identity] == 0) failure.evidence = retest_unseen(failure, seeds, retest);
+    const auto was_it = [&old = failure](const Cluster& one) {
+      return has_former_identity(one, old);
+    };
+    if (failure.retest == Retest::Answer::kFixed && std::ranges::any_of(summary.clusters, was_it)) {
+      failure.retest = Retest::Answer::kUnproven;
+      failure.evidence +=
+          "; but an earlier release gave this identity to failures that still occur";
+    }
     failure.observe({failed[identity], seeds}, summary.occasion);
     if (failure.standing == Standing::kFixed) summary.gone.push_back(failure.signature);
     summary.tracked.push_back(failure);

@@ -44,8 +44,8 @@ set(CPACK_DEBIAN_PLUMBD_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_LIST_DIR}/postinst
 string(JOIN ", " CPACK_DEBIAN_LIBPLUMBLINE-DEV_PACKAGE_DEPENDS
   libboost${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev
   libboost-context${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev
-  libarchive-dev libdw-dev libfmt-dev libnghttp2-dev libprotobuf-dev librocksdb-dev libsqlite3-dev
-  libssl-dev nettle-dev nlohmann-json3-dev zlib1g-dev)
+  libarchive-dev libdw-dev libexpat1-dev libfmt-dev libnghttp2-dev libprotobuf-dev librocksdb-dev
+  libsqlite3-dev libssl-dev nettle-dev nlohmann-json3-dev zlib1g-dev)
 set(CPACK_DEBIAN_LIBPLUMBLINE-DEV_PACKAGE_RECOMMENDS "cmake, g++, make")
 set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON)
 set(CPACK_DEBIAN_LIBPLUMBLINE-DEV_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_LIST_DIR}/triggers)

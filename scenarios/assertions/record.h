@@ -19,6 +19,7 @@ struct Assertion {
   bool condition = false;
   std::string location = {};  // "main.go:12"; may be empty
   std::string details = {};   // as a rule JSON; perhaps cut short, or empty
+  std::string reason = {};    // of a test command; each one is a failure of its own
 
   // Whether this record fails its run.
   bool fails() const {

@@ -8,6 +8,7 @@
 #include "nodes/fiber/fiber.h"
 #include "reports/text.h"
 #include "scenarios/run/assertion_verdict.h"
+#include "scenarios/run/identity.h"
 #include "sim/world.h"
 
 namespace plumbline::assertions {
@@ -21,6 +22,7 @@ constexpr trace::Kind kEvent{"record.event", "{a:name} reports {b:name}"};
 
 constexpr std::size_t kAssertionsMax = 10'000;
 constexpr std::size_t kFurtherFailedMax = 100;
+constexpr std::size_t kReasonsMax = 100;  // of one test command in one run
 constexpr std::size_t kDoubtsMax = 5;
 constexpr std::size_t kShownLettersMax = 200;
 
@@ -99,13 +101,7 @@ bool Tally::add(const std::string& host, const Assertion& assertion, TrueTime at
   scenarios::AssertionResult& result = results_[places_.at(key)];
   result.was_reached = true;
   result.has_held = result.has_held || does_hold(assertion);
-  if (assertion.fails() && !result.failure) {
-    result.failure = {.property = scenarios::kAssertionProperty,
-                      .sentence = sentence_of(host, assertion, at),
-                      .at = at,
-                      .event = event,
-                      .cause = assertion.id};
-  }
+  if (assertion.fails()) note_failure(host, assertion, places_.at(key), at, event);
   return true;
 }
 
@@ -117,6 +113,22 @@ bool Tally::count(const std::string& host, const Assertion& assertion, std::uint
   simulation_->tell(holds ? kHolds : unless_it_holds, trace.name(host), trace.name(assertion.id),
                     hash);
   return holds;
+}
+
+void Tally::note_failure(const std::string& host, const Assertion& assertion, std::size_t place,
+                         TrueTime at, std::uint64_t event) {
+  std::set<std::string>& known = reasons_[place];
+  const bool has_room = known.size() < kReasonsMax || known.contains(assertion.reason);
+  const std::string reason = has_room ? assertion.reason : "further-reasons";
+  if (!known.insert(reason).second) return;
+  const scenarios::Violation failure{.property = scenarios::kAssertionProperty,
+                                     .sentence = sentence_of(host, assertion, at),
+                                     .at = at,
+                                     .event = event,
+                                     .cause = scenarios::with_detail(assertion.id, reason)};
+  if (results_[place].failure)
+    return results_.push_back({.id = assertion.id, .kind = "", .failure = failure});
+  results_[place].failure = failure;
 }
 
 void Tally::note_doubt(const std::string& text, bool may_hide_failure) {

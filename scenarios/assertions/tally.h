@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -43,11 +44,14 @@ class Tally {
   // Returns false for a declaration, and if the run has too many assertions.
   bool add(const std::string& host, const Assertion& assertion, TrueTime at, std::uint64_t event);
   void note_malformed(const std::string& host, const Record& record, std::string_view line);
+  void note_failure(const std::string& host, const Assertion& assertion, std::size_t place,
+                    TrueTime at, std::uint64_t event);
   void note_doubt(const std::string& text, bool may_hide_failure);
 
   sim::Simulation* simulation_ = nullptr;
   std::vector<scenarios::AssertionResult> results_;
   std::map<std::pair<std::string, std::string>, std::size_t> places_;  // by id and kind
+  std::map<std::size_t, std::set<std::string>> reasons_;  // of the failures at each place
   std::vector<std::string> doubts_;
   std::string hidden_failure_;  // the first doubt that may hide one
 };

@@ -22,7 +22,7 @@ using reports::TrackedFailure;
 using Row = std::vector<std::string>;
 
 constexpr const char* kApplicationId = "1347177799";  // "PLMG"
-constexpr const char* kVersion = "2";
+constexpr const char* kVersion = "3";
 constexpr int kBusyMsMax = 30'000;
 
 // By Retest::Answer.
@@ -47,6 +47,10 @@ constexpr const char* kToVersion2[] = {
     ("UPDATE results SET retest = CASE WHEN retest IN ('fixed', 'fixed before') THEN 'fixed'"
      " WHEN retest = 'known' AND failed = 0 THEN 'not fixed' ELSE '' END"),
     "PRAGMA user_version = 2"};
+
+constexpr const char* kToVersion3[] = {
+    "ALTER TABLE failures ADD COLUMN inherited TEXT NOT NULL DEFAULT ''",
+    "PRAGMA user_version = 3"};
 
 // One transaction on the file. After the first error, nothing more happens.
 class LedgerFile {
@@ -119,6 +123,9 @@ class LedgerFile {
     if (answers("PRAGMA user_version", "1")) {
       for (const char* step : kToVersion2) run(step);
     }
+    if (answers("PRAGMA user_version", "2")) {
+      for (const char* step : kToVersion3) run(step);
+    }
     if (!answers("PRAGMA user_version", kVersion) && problem_.empty())
       problem_ = "a later version of Plumbline has written it";
   }
@@ -171,14 +178,17 @@ Row place_of(LedgerFile& file, const std::string& key, const std::string& time) 
 Json select_failures(LedgerFile& file, const Row& place) {
   std::map<std::string, TrackedFailure> failures;
   for (const Row& row :
-       file.run("SELECT identity, retest, failed, results.seeds, commit_hash, date, acceptances"
-                " FROM results JOIN campaigns ON campaign = id WHERE (time, id) < (?, ?)"
-                " ORDER BY time, id",
+       file.run("SELECT identity, retest, failed, results.seeds, commit_hash, date, acceptances,"
+                " inherited FROM results JOIN campaigns ON campaign = id JOIN failures"
+                " USING (identity) WHERE (time, id) < (?, ?) ORDER BY time, id",
                 place)) {
     TrackedFailure& failure = failures[row[0]];
     failure.retest = retest_named(row[1]);
     failure.observe({number_of(row[2]), number_of(row[3])}, {row[4], row[5]});
-    const std::string until = reports::text_in(reports::parsed(row[6]), row[0].c_str());
+    failure.inherited = row[7];
+    const Json acceptances = reports::parsed(row[6]);
+    const std::string until = std::max(reports::text_in(acceptances, row[0].c_str()),
+                                       reports::text_in(acceptances, row[7].c_str()));
     if (!until.empty()) failure.observe_acceptance(until);
   }
   std::vector<TrackedFailure> found;
@@ -217,15 +227,18 @@ void insert_failure(LedgerFile& file, const Row& place, TrackedFailure failure) 
                " WHERE (time, id) > (?, ?) AND identity = ? AND failed > 0",
                {place[0], place[1], failure.identity})
            .empty();
-  for (const Row& row : file.run("SELECT scenarios, saved_run FROM failures WHERE identity = ?",
-                                 {failure.identity})) {
+  for (const Row& row :
+       file.run("SELECT scenarios, saved_run, inherited FROM failures WHERE identity = ?",
+                {failure.identity})) {
     add_scenarios(row[0], failure);
+    if (failure.inherited.empty()) failure.inherited = row[2];
     if (has_failed_later || (failure.saved_run.empty() && failure.campaigns_back == 0))
       failure.saved_run = row[1];
   }
-  file.run("REPLACE INTO failures VALUES (?, ?, ?, ?, ?, ?)",
-           {failure.identity, failure.signature, std::string(look_of(failure.verdict).name),
-            failure.sentence, reports::dumped(failure.scenarios), failure.saved_run});
+  file.run(
+      "REPLACE INTO failures VALUES (?, ?, ?, ?, ?, ?, ?)",
+      {failure.identity, failure.signature, std::string(look_of(failure.verdict).name),
+       failure.sentence, reports::dumped(failure.scenarios), failure.saved_run, failure.inherited});
   const std::string retest(failure.retest ? kRetests.at(static_cast<std::size_t>(*failure.retest))
                                           : "");
   file.run("REPLACE INTO results VALUES (?, ?, ?, ?, ?)",
@@ -236,23 +249,17 @@ void insert_failure(LedgerFile& file, const Row& place, TrackedFailure failure) 
 // Moves the rows of former identities to the failures that continue them.
 void move_histories(LedgerFile& file, const std::vector<TrackedFailure>& tracked) {
   for (const TrackedFailure& heir : tracked) {
-    if (heir.adopted.empty()) continue;
+    if (!heir.inherits_now) continue;
     file.run(
         "INSERT OR IGNORE INTO failures SELECT ?, signature, verdict, sentence, scenarios, "
-        "saved_run"
-        " FROM failures WHERE identity = ?",
-        {heir.identity, heir.adopted});
+        "saved_run, identity FROM failures WHERE identity = ?",
+        {heir.identity, heir.inherited});
     file.run(
         "INSERT OR IGNORE INTO results SELECT campaign, ?, retest, failed, seeds FROM results"
         " WHERE identity = ?",
-        {heir.identity, heir.adopted});
-  }
-  for (const TrackedFailure& heir : tracked) {
-    if (heir.adopted.empty() ||
-        std::ranges::count(tracked, heir.adopted, &TrackedFailure::identity) > 0)
-      continue;
-    file.run("DELETE FROM results WHERE identity = ?", {heir.adopted});
-    file.run("DELETE FROM failures WHERE identity = ?", {heir.adopted});
+        {heir.identity, heir.inherited});
+    file.run("DELETE FROM results WHERE identity = ?", {heir.inherited});
+    file.run("DELETE FROM failures WHERE identity = ?", {heir.inherited});
   }
 }
 

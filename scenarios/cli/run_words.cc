@@ -96,7 +96,8 @@ void add_campaign_words(std::vector<checker::GlossaryEntry>& words) {
       {word("identity", "fingerprint",
             "what equal failures have in common, also after edits of the code",
             "It has the system, the verdict, the property and the cause, with slashes between "
-            "them. Explain takes a whole identity too."),
+            "them. After with: follow the functions of a hang, or the message of a command. "
+            "Explain takes a whole identity too."),
        word("signature", "", "what the failed seeds of one group in a report have in common",
             "It has the verdict and the property, and for a crash or a stall also what has "
             "happened. A ledger uses the identity instead. In guided search, a signature is a "

@@ -148,6 +148,7 @@ constexpr Property kProperties[] = {
     {"crash-consistency", "", "the check of plumbline crash passes after each loss of power"},
     {"error-handling", "", "the check of plumbline crash passes after each failed write or sync"},
     {"assertion", "", "no assertion inside the programs fails; the identity ends with its id"},
+    {"test", "", "no test fails in the report of a test runner; the identity ends with its name"},
     {"malformed-record", "", "each assertion that a program writes is one valid line of JSON"},
     {"log-pattern", "", "no line in the logs of a server matches the script's FAIL_ON_LOG"},
     {"mistake-of-client", "", "the client of a real server answers as the protocol demands"},

@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "reports/text.h"
+#include "scenarios/commands/test_reports.h"
 #include "scenarios/nemesis/nemesis.h"
 #include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/programs/failures/failure.h"
+#include "scenarios/run/identity.h"
 #include "scenarios/run/preflight.h"
 #include "sim/simulated_code.h"
 
@@ -50,6 +52,13 @@ std::string last_lines_in_one(const std::string& log) {
        ++line)
     text += (text.empty() ? ": " : " | ") + reports::shortened(*line, 100);
   return text;
+}
+
+void judge_ending(const Outcome& outcome, RunResult& result) {
+  programs::Stopped stopped =
+      outcome.end ? programs::Stopped{"exit", outcome.end->text()} : *outcome.stopped;
+  stopped.stacks = outcome.stacks;
+  programs::judge_failure(programs::failure_of("the command", stopped, outcome.log), result);
 }
 
 }  // namespace
@@ -200,10 +209,12 @@ void CommandCluster::revise_verdict(RunResult& result) const {
 }
 
 void CommandCluster::judge_test(RunResult& result) const {
-  programs::Stopped stopped =
-      last_->end ? programs::Stopped{"exit", last_->end->text()} : *last_->stopped;
-  stopped.stacks = last_->stacks;
-  programs::judge_failure(programs::failure_of("the command", stopped, last_->log), result);
+  judge_ending(*last_, result);
+  if (result.verdict == RunVerdict::kCrash && !scenario().has_crash_points() &&
+      !is_preflight(scenario()))
+    judge_failed_tests(*last_, *command_->work().disk, result);
+  if (result.verdict == RunVerdict::kCrash && last_->end)
+    programs::identify_by_message(last_->end->code, last_->log, result);
   result.failed_node = scenarios::name_of(kHostNode);
 }
 
@@ -218,8 +229,10 @@ void CommandCluster::judge_check(RunResult& result) const {
       scenarios::name_of(kHostNode),
       programs::last_lines_of(last_->log),
       last_->end ? programs::stacks_of_end(last_->stacks, last_->log) : last_->stacks};
+  judge_ending(*last_, result);
+  const std::string detail = programs::detail_of_symptom(result);
   programs::judge_failure(failure, result);
-  result.cause = found.cause;
+  result.cause = scenarios::with_detail(found.cause, detail);
   programs::show_callers(found.callers, result);
 }
 

@@ -6,6 +6,7 @@
 
 #include "nodes/base/hash.h"
 #include "real/inputs/variables.h"
+#include "scenarios/commands/test_reports.h"
 #include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/programs/failures/failure.h"
 #include "scenarios/programs/settle.h"
@@ -59,6 +60,7 @@ PreparedCommand::PreparedCommand(const scenarios::Scenario& scenario)
     std::istringstream words(one.substr(one.find('=') + 1));
     for (std::string word; words >> word;) hosts_.host_folders.push_back(word);
   }
+  if (!spec_.crash) hosts_.environment = with_variables_for_reports(hosts_.environment);
   inputs_ = programs::settings_of(program);
 }
 

@@ -120,7 +120,7 @@ std::string Campaign::line_of_dead_job(const SeedJob& job, const JobEnd& end) {
 void Campaign::count_saved_assertions(const std::string& line) {
   for (const reports::Json& failure : saved_failures_of(line)) {
     const std::string identity = reports::text_in(failure, "identity");
-    if (reports::text_in(failure, "property") == kAssertionProperty &&
+    if (is_like_assertion(reports::text_in(failure, "property")) &&
         ++saved_runs_[identity] == reports::kExamplesPerCluster)
       identities_.insert(identity);
   }

@@ -226,7 +226,7 @@ class WatchedRun {
   // Only the one that the file is about counts, because another one may fail in each run.
   bool has_failed_assertion() const {
     return std::ranges::any_of(cluster_.asserted(), [this](const AssertionResult& one) {
-      return one.failure && identity_of_assertion(file_.scenario, *one.failure) == file_.identity;
+      return one.failure && is_assertion_with(file_.scenario, *one.failure, file_.identity);
     });
   }
 

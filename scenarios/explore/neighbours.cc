@@ -19,10 +19,8 @@ constexpr std::uint32_t kCrashCasesMax = 10'000;
 // A file from before 0.4.0 has no identity, but only its verdict and property.
 bool has_failure_of(const RunOutcome& outcome, const RunFile& run) {
   if (!outcome.failed()) return false;
-  if (!run.identity.empty()) {
-    return identity_of(run.scenario, outcome.kind) == run.identity ||
-           identity_of(run.scenario, outcome.former_kind) == run.identity;
-  }
+  if (!run.identity.empty())
+    return has_identity(run.scenario, outcome.kind, outcome.former_kind, run.identity);
   if (outcome.former_kind.starts_with(kind_of_death(run.verdict, run.property) + "/")) return true;
   return kind_of_death(outcome.verdict, outcome.property) ==
          kind_of_death(run.verdict, run.property);
@@ -32,7 +30,10 @@ bool has_failure_of(const RunOutcome& outcome, const RunFile& run) {
 reports::Retest::Ending ending_of(const RunOutcome& outcome, const RunFile& run,
                                   reports::Retest& found) {
   using enum reports::Retest::Ending;
-  if (has_failure_of(outcome, run)) return kSameFailure;
+  if (has_failure_of(outcome, run)) {
+    if (found.identity.empty()) found.identity = identity_of(run.scenario, outcome.kind);
+    return kSameFailure;
+  }
   if (!outcome.failed()) return outcome.verdict == name_of(RunVerdict::kPass) ? kPass : kOpen;
   found.other_failures.insert(identity_of(run.scenario, outcome.kind));
   // A failed assertion ends no run, so it has not kept this failure from showing.

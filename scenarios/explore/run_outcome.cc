@@ -68,7 +68,8 @@ bool RunOutcome::failed() const {
 
 bool RunOutcome::fails_like(const RunOutcome& other) const {
   const bool has_causes =
-      (verdict == name_of(RunVerdict::kLiveness) || property == kAssertionProperty) &&
+      (verdict == name_of(RunVerdict::kLiveness) || is_like_assertion(property) ||
+       !detail_in(kind).empty() || !detail_in(other.kind).empty()) &&
       !kind.empty() && !other.kind.empty();
   return verdict == other.verdict && property == other.property &&
          (!has_causes || kind == other.kind);

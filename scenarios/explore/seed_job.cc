@@ -245,7 +245,7 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
   };
   const bool must_repeat = has_failure_to_repeat(job, result);
   const bool is_sampled =
-      job.check_determinism && (!is_known() || result.property == kAssertionProperty);
+      job.check_determinism && (!is_known() || is_like_assertion(result.property));
   if ((is_sampled || must_repeat) && !result.is_interrupted) {
     std::error_code ignored;
     std::filesystem::create_directories(directory, ignored);

@@ -173,7 +173,7 @@ void ProgramCluster::revise_verdict(scenarios::RunResult& result) const {
     if (program_at(node) != nullptr && is_under_suspicion(node, nodes(), result))
       add_stacks_of(simulation().name(node), program_at(node)->take_stacks(), stacks);
   }
-  show_stacks(stacks, result);
+  identify_stall(stacks, result);
 }
 
 std::map<std::string, std::string> ProgramCluster::further_files() const {

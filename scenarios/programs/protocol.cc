@@ -83,8 +83,9 @@ std::string text_at(const Json& row, std::size_t index) {
 frames::Stacks stacks_in(const Json& json) {
   frames::Stacks all;
   for (const Json& one : member(json, "stacks")) {
-    if (!one.is_array() || one.size() != 5) continue;
+    if (!one.is_array() || one.size() != 6) continue;
     all.push_back({text_at(one, 0), text_at(one, 1), {}, text_at(one, 2), one[3] == true});
+    all.back().blame = static_cast<frames::Blame>(integer_of(one[5]).value_or(0));
     for (const Json& row : one[4]) {
       if (!row.is_array() || row.size() != 4) continue;
       all.back().frames.push_back(

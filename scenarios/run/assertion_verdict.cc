@@ -15,8 +15,17 @@ std::string kind_of_assertion(const Violation& failure) {
 
 }  // namespace
 
+bool is_like_assertion(const std::string& property) {
+  return property == kAssertionProperty || property == kTestProperty;
+}
+
 std::string identity_of_assertion(const Scenario& scenario, const Violation& failure) {
   return identity_of(scenario, kind_of_assertion(failure));
+}
+
+bool is_assertion_with(const Scenario& scenario, const Violation& failure,
+                       const std::string& identity) {
+  return has_identity(scenario, kind_of_assertion(failure), "", identity);
 }
 
 std::vector<Violation> further_failures(const RunResult& result) {
@@ -32,7 +41,11 @@ std::vector<Violation> further_failures(const RunResult& result) {
 }
 
 void judge_by_assertion(const Violation& failure, RunResult& result) {
-  if (result.property != kAssertionProperty) {
+  // The tests of one run share its output, and the exit that identified all of them.
+  const bool is_of_same_runner =
+      result.property == kTestProperty && failure.property == kTestProperty;
+  if (!is_of_same_runner) result.last_output = result.former_property = "";
+  if (!is_like_assertion(result.property)) {
     result.passes_otherwise = result.verdict == RunVerdict::kPass;
     if (result.verdict != RunVerdict::kPass && result.verdict != RunVerdict::kIndeterminate)
       result.cautions.push_back("the run has another failure: " + result.sentence);
@@ -44,16 +57,16 @@ void judge_by_assertion(const Violation& failure, RunResult& result) {
   result.at = failure.at;
   result.at_event = failure.event;
   result.stalls.clear();
-  for (std::string* text : {&result.stuck, &result.nodes, &result.failed_node, &result.last_output,
-                            &result.stacks, &result.brief_stacks, &result.former_property})
+  for (std::string* text :
+       {&result.stuck, &result.nodes, &result.failed_node, &result.stacks, &result.brief_stacks})
     text->clear();
 }
 
 void judge_assertions(const Scenario& scenario, const std::string& sought, RunResult& result) {
   const std::vector<Violation> failures = further_failures(result);
+  if (has_identity(scenario, result, sought)) return;
   for (const Violation& failure : failures) {
-    if (identity_of_assertion(scenario, failure) == sought)
-      return judge_by_assertion(failure, result);
+    if (is_assertion_with(scenario, failure, sought)) return judge_by_assertion(failure, result);
   }
   if (!failures.empty() &&
       (result.verdict == RunVerdict::kPass || result.verdict == RunVerdict::kIndeterminate))

@@ -10,6 +10,10 @@
 namespace plumbline::scenarios {
 
 inline constexpr const char* kAssertionProperty = "assertion";
+// A test that has failed in a test runner counts like an assertion. In RunResult::assertions, it
+// has an entry without a kind. So has each further reason for which a test command has failed.
+inline constexpr const char* kTestProperty = "test";
+bool is_like_assertion(const std::string& property);
 
 // The failed assertions but the one that is the verdict, the earliest first.
 std::vector<Violation> further_failures(const RunResult& result);
@@ -22,5 +26,8 @@ void judge_by_assertion(const Violation& failure, RunResult& result);
 void judge_assertions(const Scenario& scenario, const std::string& sought, RunResult& result);
 
 std::string identity_of_assertion(const Scenario& scenario, const Violation& failure);
+// See has_identity().
+bool is_assertion_with(const Scenario& scenario, const Violation& failure,
+                       const std::string& identity);
 
 }  // namespace plumbline::scenarios

@@ -5,11 +5,17 @@
 #include <sstream>
 
 #include "checker/verdict/loss.h"
+#include "nodes/base/hash.h"
+#include "nodes/base/hex.h"
+#include "scenarios/run/assertion_verdict.h"
 
 namespace plumbline::scenarios {
 namespace {
 
 constexpr int kGistWordsMax = 6;
+constexpr std::size_t kWordBytesMax = 160;
+// reports/tracked_failure.cc knows it too.
+constexpr std::string_view kDetailMark = "/with:";
 
 // Blanks and control characters become single dashes.
 std::string as_word(std::string_view text) {
@@ -47,7 +53,37 @@ std::string first_clause(std::string_view sentence) {
   return clause;
 }
 
+std::string cause_or_gist(const RunResult& result) {
+  if (!result.cause.empty()) return result.cause;
+  return gist_of(result.stuck.empty() ? result.sentence : result.stuck);
+}
+
 }  // namespace
+
+std::string bounded_word(std::string_view text) {
+  const std::string word = as_word(text);
+  if (word.size() <= kWordBytesMax) return word;
+  std::size_t end = kWordBytesMax;
+  while (end > 0 && (word[end] & 0xc0) == 0x80) --end;  // within a character of UTF-8
+  return word.substr(0, end) + "~" + hex16(hash_bytes(word)).substr(0, 8);
+}
+
+std::string with_detail(const std::string& cause, std::string_view detail) {
+  return detail.empty() ? cause : cause + std::string(kDetailMark) + bounded_word(detail);
+}
+
+void add_detail(std::string_view detail, RunResult& result) {
+  if (!detail.empty()) result.cause = with_detail(cause_or_gist(result), detail);
+}
+
+std::string detail_in(std::string_view text) {
+  const std::size_t mark = text.find(kDetailMark);
+  return mark == text.npos ? "" : std::string(text.substr(mark + kDetailMark.size()));
+}
+
+std::string without_detail(std::string_view text) {
+  return std::string(text.substr(0, text.find(kDetailMark)));
+}
 
 std::string gist_of(std::string_view sentence) {
   std::istringstream words(first_clause(sentence));
@@ -72,15 +108,28 @@ std::string kind_of_failure(const RunResult& result) {
   std::string kind = name_of(result.verdict);
   if (result.property != kind) kind += "/" + as_word(result.property);
   if (result.verdict == RunVerdict::kNondeterminism) return kind;
-  const std::string& stuck = result.stuck.empty() ? result.sentence : result.stuck;
-  const std::string cause = as_word(result.cause.empty() ? gist_of(stuck) : result.cause);
+  const std::string cause = as_word(cause_or_gist(result));
   return cause.empty() ? kind : kind + "/" + cause;
 }
 
 std::string former_kind_of_failure(const RunResult& result) {
-  if (result.former_property.empty()) return {};
+  if (result.property == kAssertionProperty && !detail_in(result.cause).empty())
+    return without_detail(kind_of_failure(result));
+  if (result.former_property.empty() ||
+      (result.verdict != RunVerdict::kCrash && result.property != kTestProperty))
+    return {};
   return kind_of_failure(
-      {.verdict = result.verdict, .property = result.former_property, .cause = result.cause});
+      {.verdict = RunVerdict::kCrash, .property = result.former_property, .cause = "node"});
+}
+
+bool has_identity(const Scenario& scenario, const std::string& kind, const std::string& former_kind,
+                  const std::string& identity) {
+  const auto is_it = [&](const std::string& one) { return identity_of(scenario, one) == identity; };
+  return !identity.empty() && (is_it(kind) || is_it(without_detail(kind)) || is_it(former_kind));
+}
+
+bool has_identity(const Scenario& scenario, const RunResult& result, const std::string& identity) {
+  return has_identity(scenario, kind_of_failure(result), former_kind_of_failure(result), identity);
 }
 
 // Of "assertion failed: x at nodes/log/log.cc:82", the folder and the line change with edits.

@@ -30,7 +30,8 @@ using Json = nlohmann::ordered_json;
 std::string signature_of(const RunResult& result) {
   if (result.verdict == RunVerdict::kPass) return {};
   const std::string verdict = std::string(name_of(result.verdict)) + "/";
-  if (result.property == kAssertionProperty) return verdict + result.property + " " + result.cause;
+  if (is_like_assertion(result.property))
+    return verdict + result.property + " " + without_detail(result.cause);
   if (result.verdict != RunVerdict::kLiveness) return verdict + result.property;
   return verdict + (result.stuck.empty() ? without_particulars(result.sentence) : result.stuck);
 }
@@ -130,10 +131,13 @@ void add_verdict(Json& json, const Scenario& scenario, const RunResult& result) 
   json["signature"] = signature_of(result);
   if (const std::string kind = kind_of_failure(result); !kind.empty())
     json["identity"] = identity_of(scenario, kind);
+  if (const std::string kind = former_kind_of_failure(result); !kind.empty())
+    json["former_identity"] = identity_of(scenario, kind);
 }
 
 void add_assertions(Json& json, const ResultLine& line) {
   for (const AssertionResult& one : line.result.assertions) {
+    if (one.kind.empty()) continue;
     const char* const unless_failed = one.has_held      ? "held"
                                       : one.was_reached ? "false"
                                                         : "unreached";
@@ -144,7 +148,8 @@ void add_assertions(Json& json, const ResultLine& line) {
                                   {"outcome", one.failure ? "failed" : unless_failed}});
   }
   for (const FurtherFailure& one : line.further) {
-    RunResult alone;
+    RunResult alone{.property = line.result.property,
+                    .former_property = line.result.former_property};
     judge_by_assertion(one.failure, alone);
     Json further = {{"run", one.run}, {"replay", one.replay}};
     add_verdict(further, line.request.scenario, alone);
@@ -300,8 +305,6 @@ std::string to_json(const ResultLine& line) {
   const RunResult& result = line.result;
   Json json = head(line.request, result.verdict, line.plant);
   add_verdict(json, line.request.scenario, result);
-  if (const std::string kind = former_kind_of_failure(result); !kind.empty())
-    json["former_identity"] = identity_of(line.request.scenario, kind);
   if (!result.brief_stacks.empty()) json["stacks"] = result.brief_stacks;
   json["trace_hash"] = result.is_interrupted ? "" : hex16(result.trace_hash);
   json["events"] = result.events;

@@ -137,6 +137,15 @@ std::unique_ptr<harness::Command> HostCommands::launch(NodeId host,
   return command;
 }
 
+std::unique_ptr<harness::Command> HostCommands::start(std::optional<NodeId> host,
+                                                      harness::ChildOptions options, Lines lines) {
+  crashes_.erase(options.output);
+  const auto keep = [this, log = options.output](const frames::Stack& stack) {
+    crashes_[log] = stack;
+  };
+  return launch(host.value_or(kScriptNode), options, lines, {.on_crash = keep});
+}
+
 void HostCommands::add_output(NodeId host, const std::string& log, std::string_view bytes) {
   std::string& text = logs_[log];
   if (text.size() > 2 * kLogBytesMax) text.erase(0, text.size() - kLogBytesMax);

@@ -41,9 +41,7 @@ class HostCommands final : public harness::Commands {
   std::unique_ptr<harness::Command> launch(NodeId host, const harness::ChildOptions& options,
                                            Lines lines, const hosts::Launch& told = {});
   std::unique_ptr<harness::Command> start(std::optional<NodeId> host, harness::ChildOptions options,
-                                          Lines lines) override {
-    return launch(host.value_or(kScriptNode), options, lines);
-  }
+                                          Lines lines) override;
   std::unique_ptr<harness::Command> start_client(NodeId client,
                                                  harness::ChildOptions options) override {
     return launch(client, options, Lines::kExchanged);
@@ -55,6 +53,8 @@ class HostCommands final : public harness::Commands {
   void clear_output(const std::string& log) override { logs_.erase(log); }
   // The end of each, by its name.
   const std::map<std::string, std::string>& logs() const { return logs_; }
+  // The crashes that have ended commands of start(), by the name of the log.
+  const std::map<std::string, frames::Stack>& crashes() const { return crashes_; }
 
  private:
   class Booted;
@@ -64,6 +64,7 @@ class HostCommands final : public harness::Commands {
   TakeRemark take_remark_;
   std::map<NodeId, Booted*> booted_;
   std::map<std::string, std::string> logs_;
+  std::map<std::string, frames::Stack> crashes_;
 };
 
 }  // namespace plumbline::servers

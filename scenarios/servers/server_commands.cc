@@ -5,6 +5,7 @@
 #include "nodes/base/hash.h"
 #include "real/harness/launch_command.h"
 #include "real/harness/server/command_run.h"
+#include "scenarios/servers/command_reasons.h"
 #include "scenarios/servers/server_cluster.h"
 #include "scenarios/workload/timetable.h"
 #include "sim/simulated_code.h"
@@ -50,21 +51,33 @@ void ServerCluster::prepare_commands() {
     if (found) declare_commands(*found);
     return found;
   };
-  const auto program_of = [this](const harness::TestCommand& command) {
-    if (command.host) return file().program_on(server_->addresses, *command.host, {command.path});
-    return harness::ChildOptions{harness::ServerFile::kShell,
-                                 file().arguments(server_->addresses, NodeId(1),
-                                                  "exec " + harness::quote_for_shell(command.path)),
-                                 {}};
+  const auto program_of = [this](const harness::TestCommand& command, const std::string& log) {
+    harness::ChildOptions program =
+        command.host ? file().program_on(server_->addresses, *command.host, {command.path})
+                     : harness::ChildOptions{
+                           harness::ServerFile::kShell,
+                           file().arguments(server_->addresses, NodeId(1),
+                                            "exec " + harness::quote_for_shell(command.path)),
+                           {}};
+    ask_for_reports(log, server_->hosts.environment, program);
+    return program;
   };
   const auto life_of = [this](NodeId node) -> std::optional<std::uint64_t> {
     if (!simulation().is_up(node)) return std::nullopt;
     return simulation().incarnation(node).value;
   };
   const auto judge = [this](const std::string& id, const harness::TestCommand& command,
-                            const std::string& problem) {
-    tally_.count(command.host ? simulation().name(*command.host) : "the clients' host",
-                 {.id = id, .must_hit = false, .condition = problem.empty(), .details = problem});
+                            const harness::ProcessEnd& end, const std::string& log,
+                            const std::string& output) {
+    const std::string host = command.host ? simulation().name(*command.host) : "the clients' host";
+    assertions::Assertion assertion{.id = id, .must_hit = false, .condition = end.code == 0};
+    if (assertion.condition) return void(tally_.count(host, assertion));
+    for (const CommandReason& reason :
+         reasons_of(*commands_, command.host.value_or(kScriptNode), log, end)) {
+      assertion.reason = reason.words;
+      assertion.details = end.text() + (reason.sentence.empty() ? output : "; " + reason.sentence);
+      tally_.count(host, assertion);
+    }
   };
   script_clients_.tests = std::make_shared<harness::CommandRun>(
       harness::CommandWorld{scenario(), recorder(), random(), fault_periods(), *commands_, find,

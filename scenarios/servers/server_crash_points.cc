@@ -71,7 +71,8 @@ void ServerCluster::lose_power_at(const scenarios::CrashPoint& point) {
   });
 }
 
-// One mistake has many symptoms, so the cause alone is the identity of the failure.
+// One mistake has many symptoms, so the cause is the identity of the failure. Only a hang or a
+// fatal signal is a mistake of its own.
 void ServerCluster::judge_crash_point(scenarios::RunResult& result) const {
   CrashRun::Points points = crash_run_->points;
   if (scenarios::kind_of_failure(result).empty()) {
@@ -85,10 +86,10 @@ void ServerCluster::judge_crash_point(scenarios::RunResult& result) const {
   const auto found = crash_run_->explain && crashed_ ? crash_run_->explain(points) : std::nullopt;
   if (!found) return;
   crash_json_ = found->json;
+  result.cause = scenarios::with_detail(found->cause, programs::detail_of_symptom(result));
   result.verdict = scenarios::RunVerdict::kViolation;
   result.property = "crash-consistency";
   result.sentence = "the server fails " + found->sentence + " The symptom: " + result.sentence;
-  result.cause = found->cause;
   result.former_property.clear();
   programs::show_callers(found->callers, result);
 }

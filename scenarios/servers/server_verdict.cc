@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "real/harness/server/command_run.h"
 #include "real/inputs/inputs.h"
 #include "real/inputs/variables.h"
 #include "scenarios/explore/temporary_folder.h"
@@ -61,17 +62,22 @@ void ServerCluster::judge_by_script(RunResult& result) const {
                                                              : result.events;
 }
 
-// A failure of the start names no node.
+// A failure of the start names no node. A test command may wait for any.
 frames::Stacks ServerCluster::take_stacks(const RunResult& result) const {
   const auto is_late = [&](NodeId node) {
     return result.stalls.empty() && simulation().is_up(node) && !script_->is_ready(node);
   };
+  const bool is_of_command =
+      !result.stalls.empty() && result.stalls.front().kind.starts_with(harness::kEndlessCommand);
   frames::Stacks stacks;
+  if (is_of_command)
+    programs::add_stacks_of("the clients' host", commands_->hosts().take_stacks(kScriptNode),
+                            stacks);
   for (const NodeId node : nodes()) {
     const bool is_suspect = std::ranges::any_of(nodes(), is_late)
                                 ? is_late(node)
                                 : programs::is_under_suspicion(node, nodes(), result);
-    if (!is_suspect) continue;
+    if (!is_suspect && !is_of_command) continue;
     programs::add_stacks_of(simulation().name(node), commands_->hosts().take_stacks(node), stacks);
   }
   return stacks;
@@ -91,7 +97,7 @@ void ServerCluster::judge(RunResult& result) const {
   }
   // The search for the cause of a crash point makes many runs, and reads only their verdicts.
   if (programs::needs_stacks(result) && (!crash_run_ || crash_run_->explain))
-    programs::show_stacks(take_stacks(result), result);
+    programs::identify_stall(take_stacks(result), result);
   if (crash_run_) judge_crash_point(result);
 }
 

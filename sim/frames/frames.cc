@@ -35,17 +35,6 @@ bool reports_failures(std::string name) {
       [&](const char* word) { return name.find(word) != std::string::npos; });
 }
 
-// Without the path of a package of Go, and without what a shell would interpret.
-std::string word_of(const Frame& frame) {
-  if (frame.function.empty()) return frame.place;
-  std::string word = frame.function.substr(frame.function.rfind('/') + 1);
-  std::erase_if(word, [](unsigned char c) {
-    return std::isalnum(c) == 0 &&
-           std::string_view("_.:").find(static_cast<char>(c)) == std::string::npos;
-  });
-  return word;
-}
-
 struct Group {
   const Stack* first;
   std::size_t count = 1;
@@ -143,6 +132,16 @@ std::string brief_text(const Stacks& stacks) {
   }
   if (shown == stacks.size()) return text;
   return text + "(" + std::to_string(shown) + " of " + std::to_string(stacks.size()) + " stacks)\n";
+}
+
+std::string word_of(const Frame& frame) {
+  if (frame.function.empty()) return frame.place;
+  std::string word = frame.function.substr(frame.function.rfind('/') + 1);
+  std::erase_if(word, [](unsigned char c) {
+    return std::isalnum(c) == 0 &&
+           std::string_view("_.:").find(static_cast<char>(c)) == std::string::npos;
+  });
+  return word;
 }
 
 std::string fingerprint_of(const Stack& stack) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +21,16 @@ struct Frame {
   bool operator==(const Frame&) const = default;
 };
 
+// How likely a thread is to be the cause of a hang, in ascending order.
+enum class Blame : std::uint8_t {
+  kNone,          // it waits for a child process
+  kWaits,         // it sleeps, or waits for input
+  kUnknown,       // its runtime does not print for what it waits
+  kBlocked,       // it waits for another thread, without a timeout
+  kLockedOrBusy,  // it waits for a lock, or computes
+  kInCycle,       // it is one of the threads that wait for each other's locks
+};
+
 struct Stack {
   std::string thread;              // "thread \"worker\" (5000123)", "goroutine 7"
   std::string state = {};          // "waits for a child", "got SIGSEGV at address 0x0"
@@ -28,6 +39,7 @@ struct Stack {
   std::string cause = {};
   bool is_suspect = false;  // it waits for a lock, or computes
   std::string node = {};    // set by the simulator
+  Blame blame = Blame::kWaits;
 };
 
 using Stacks = std::vector<Stack>;
@@ -45,6 +57,9 @@ std::string full_text(const Stacks& stacks);
 // The few stacks that tell most, with their first own frames.
 std::string brief_text(const Stacks& stacks);
 
+// Its function or else its place, without the path of a package of Go, and without what a shell
+// would interpret.
+std::string word_of(const Frame& frame);
 // "SIGSEGV in wake,ack,update": the same for each crash at this place, also after other edits of
 // the code. Without symbols, it has modules and offsets. REQUIRES: the stack has a cause.
 std::string fingerprint_of(const Stack& stack);

@@ -76,6 +76,8 @@ class Reader {
     if (line.ends_with("(most recent call first):")) return read_python_thread(line);
     if (line.starts_with('"') && trimmed(peek()).starts_with("java.lang.Thread.State:"))
       return read_java_thread(line);
+    if (line.starts_with('"') && line.ends_with("\":") && trimmed(peek()).starts_with("at "))
+      return read_java_deadlock(line);
     if (!is_indented(line) && is_indented(peek()) && trimmed(peek()).starts_with("at "))
       return read_exception(line);
     note_end_of_go(line);
@@ -109,6 +111,7 @@ class Reader {
     }
     for (const Frame& frame : stack.frames)
       stack.is_suspect = stack.is_suspect && frame.function != "sync.(*WaitGroup).Wait";
+    if (stack.is_suspect) stack.blame = Blame::kLockedOrBusy;
     const bool is_of_error = !stack.cause.empty();
     if (number != "0") add(std::move(stack), is_of_error);
     // A long dump of the other goroutines may follow a panic.
@@ -158,7 +161,18 @@ class Reader {
         state.starts_with("BLOCKED") || std::ranges::any_of(stack.frames, [](const Frame& frame) {
           return frame.function.ends_with("Lock.lock");
         });
+    if (state.starts_with("WAITING")) stack.blame = Blame::kBlocked;
+    if (stack.is_suspect) stack.blame = Blame::kLockedOrBusy;
     add(std::move(stack), /*is_of_error=*/false);
+  }
+
+  // After all threads, Java repeats those of each deadlock.
+  void read_java_deadlock(std::string_view heading) {
+    add({.thread = "Java thread \"" + kept(between(heading, "\"", "\"")) + "\"",
+         .state = "in a deadlock",
+         .frames = read_at_lines(),
+         .blame = Blame::kInCycle},
+        /*is_of_error=*/false);
   }
 
   // -- Python
@@ -193,6 +207,9 @@ class Reader {
   void read_python_thread(std::string_view heading) {
     Stack stack{"Python thread " + kept(between(heading, "hread ", " ")), "", read_file_lines()};
     stack.is_suspect = true;  // it tells more than the frames of the interpreter
+    if (!stack.frames.empty() &&
+        (!stack.frames.front().is_of_runtime || stack.frames.front().source.starts_with("thread")))
+      stack.blame = Blame::kUnknown;
     add(std::move(stack), /*is_of_error=*/heading.starts_with("Current"));
   }
 

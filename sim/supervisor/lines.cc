@@ -63,7 +63,7 @@ std::string preemptions_member(const std::vector<sim::Preemption>& preemptions) 
   return list.empty() ? "" : R"(,"preempted":[)" + list + "]";
 }
 
-// [[thread, state, cause, is_suspect, [[function, source, place, is_of_runtime]...]]...]
+// [[thread, state, cause, is_suspect, [[function, source, place, is_of_runtime]...], blame]...]
 std::string stacks_member(const frames::Stacks& stacks) {
   std::string list;
   for (const frames::Stack& stack : stacks) {
@@ -72,8 +72,9 @@ std::string stacks_member(const frames::Stacks& stacks) {
       rows += fmt::format("{}[{},{},{},{}]", rows.empty() ? "" : ",", quote_path(frame.function),
                           quote_path(frame.source), quote_path(frame.place), frame.is_of_runtime);
     }
-    list += fmt::format("{}[{},{},{},{},[{}]]", list.empty() ? "" : ",", quote_path(stack.thread),
-                        quote_path(stack.state), quote_path(stack.cause), stack.is_suspect, rows);
+    list += fmt::format("{}[{},{},{},{},[{}],{}]", list.empty() ? "" : ",",
+                        quote_path(stack.thread), quote_path(stack.state), quote_path(stack.cause),
+                        stack.is_suspect, rows, static_cast<int>(stack.blame));
   }
   return list.empty() ? "" : R"(,"stacks":[)" + list + "]";
 }

@@ -1,4 +1,5 @@
-// Any log gives stacks of a bounded size, and each cause has a fingerprint of one line.
+// Any log gives stacks of a bounded size, and each cause has a fingerprint of one line. That of a
+// hang does not depend on the order of the threads.
 
 #include <cstddef>
 #include <cstdint>
@@ -6,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "sim/frames/hangs.h"
 #include "sim/frames/printed.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -14,6 +16,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const frames::Stacks stacks = frames::read_printed_stacks(log);
   if (frames::read_final_stack(log).size() > 1) std::abort();
   if (frames::brief_text(stacks).empty() != frames::full_text(stacks).empty()) std::abort();
+  const std::string hang = frames::fingerprint_of_hang(stacks);
+  if (hang != frames::fingerprint_of_hang({stacks.rbegin(), stacks.rend()})) std::abort();
   for (const frames::Stack& stack : stacks) {
     if (stack.frames.empty() || stack.frames.size() > 100) std::abort();
     if (stack.cause.empty()) continue;

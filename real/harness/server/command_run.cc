@@ -123,8 +123,9 @@ std::string CommandRun::describe_output(const Started& one) const {
 // commands that a shrunk run leaves out.
 void CommandRun::start(std::size_t command, std::uint32_t process, const std::string& label) {
   const TestCommand& chosen = commands_[command];
-  ChildOptions program = world_.program_of(chosen);
-  program.output = "commands/" + label + "-" + as_name_of_log(chosen.name) + ".log";
+  const std::string log = "commands/" + label + "-" + as_name_of_log(chosen.name) + ".log";
+  ChildOptions program = world_.program_of(chosen, log);
+  program.output = log;
   // Each start would otherwise compile its modules again.
   if (program.inherits_environment) program.environment.emplace_back("PYTHONDONTWRITEBYTECODE=");
   const std::size_t operation = world_.recorder.invoked(process, chosen.name, template_name_, {});
@@ -162,8 +163,8 @@ void CommandRun::collect() {
     }
     close(process, end->code == 0 ? checker::Outcome::kOk : checker::Outcome::kFail, end->text());
     const TestCommand& command = commands_[one.command];
-    world_.judge(assertion_of_command(template_name_, command), command,
-                 end->code == 0 ? "" : end->text() + describe_output(one));
+    world_.judge(assertion_of_command(template_name_, command), command, *end, one.log,
+                 end->code == 0 ? "" : describe_output(one));
   }
 }
 

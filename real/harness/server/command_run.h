@@ -32,11 +32,12 @@ struct CommandWorld {
   const std::vector<scenarios::FaultPeriod>& periods;
   Commands& commands;
   std::function<Result<TestTemplates>()> find_templates;
-  std::function<ChildOptions(const TestCommand&)> program_of;
+  std::function<ChildOptions(const TestCommand&, const std::string& log)> program_of;
   // A number that changes with each start of the host. Nothing while it is down.
   std::function<std::optional<std::uint64_t>(NodeId)> life_of;
-  // A command has ended by itself. `problem` is empty if it has succeeded.
-  std::function<void(const std::string& assertion, const TestCommand&, const std::string& problem)>
+  // A command has ended by itself. `output` describes the end of its log, for a sentence.
+  std::function<void(const std::string& assertion, const TestCommand&, const ProcessEnd&,
+                     const std::string& log, const std::string& output)>
       judge;
   // Whether the programs report the end of their setup. The preflight does not know that yet.
   std::optional<bool> reports_setup;

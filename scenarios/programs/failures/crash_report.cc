@@ -5,6 +5,9 @@
 #include <utility>
 
 #include "reports/text.h"
+#include "scenarios/programs/failures/message.h"
+#include "scenarios/run/identity.h"
+#include "sim/frames/hangs.h"
 #include "sim/frames/printed.h"
 
 namespace plumbline::programs {
@@ -96,6 +99,34 @@ void identify_exit(const frames::Stacks& stacks, scenarios::RunResult& result) {
   }
   if (property != result.property)
     result.former_property = std::exchange(result.property, property);
+}
+
+std::string detail_of_hang(const frames::Stacks& stacks) {
+  const std::string functions = frames::fingerprint_of_hang(stacks);
+  return functions.empty() ? "no-frames" : reports::plain(functions);
+}
+
+// The first goroutine only waits for the others, or is the timer of a test.
+std::string detail_of_end(std::string_view log) {
+  const frames::Stacks last = frames::read_final_stack(log);
+  const std::string state = last.empty() ? "" : last.front().state;
+  if (!state.starts_with("fatal error: all goroutines are asleep") &&
+      !state.starts_with("panic: test timed out"))
+    return abort_message_in(log);
+  return detail_of_hang(frames::read_printed_stacks(log.substr(log.rfind(state))));
+}
+
+void identify_stall(const frames::Stacks& stacks, scenarios::RunResult& result) {
+  show_stacks(stacks, result);
+  scenarios::add_detail(reports::plain(frames::fingerprint_of_stall(stacks)), result);
+}
+
+std::string detail_of_symptom(const scenarios::RunResult& symptom) {
+  if (symptom.property.starts_with("SIG")) return symptom.property;
+  const std::string functions = scenarios::detail_in(symptom.cause);
+  const bool is_stuck = symptom.property == "hang" || symptom.property.starts_with("fatal in") ||
+                        symptom.verdict == scenarios::RunVerdict::kLiveness;
+  return is_stuck && !functions.empty() ? "hang-in-" + functions : "";
 }
 
 }  // namespace plumbline::programs

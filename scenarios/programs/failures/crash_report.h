@@ -31,4 +31,14 @@ bool is_under_suspicion(NodeId server, const std::vector<NodeId>& servers,
 // the stacks allow, and names the function in its sentence.
 void identify_exit(const frames::Stacks& stacks, scenarios::RunResult& result);
 
+// These are about the details of identities; see scenarios/run/identity.h.
+// Never empty.
+std::string detail_of_hang(const frames::Stacks& stacks);
+// The message of an abort, or the stuck goroutines for which Go has ended a program.
+std::string detail_of_end(std::string_view log);
+// Shows the stacks of nodes that do not serve, and adds their stuck threads to the identity.
+void identify_stall(const frames::Stacks& stacks, scenarios::RunResult& result);
+// For the verdict of a symptom at a crash point: its functions if it is a hang or a fatal signal.
+std::string detail_of_symptom(const scenarios::RunResult& symptom);
+
 }  // namespace plumbline::programs

@@ -6,6 +6,7 @@
 
 #include "reports/text.h"
 #include "scenarios/programs/failures/crash_report.h"
+#include "scenarios/programs/failures/message.h"
 #include "scenarios/run/identity.h"
 #include "sim/supervisor/lines.h"
 
@@ -55,6 +56,7 @@ Failure failure_of(const std::string& node, const Stopped& stopped, std::string_
     const std::string cause = telling_line(telling_part(log));
     failure.property = "exit " + scenarios::gist_of(cause);
     failure.sentence = node + " has ended (" + text + "): " + cause;
+    failure.detail = detail_of_end(log);
   } else if (stopped.kind == "killed") {
     return {RunVerdict::kInfrastructure, "infrastructure", node + " was killed: " + text, node};
   } else if (stopped.kind != "hang") {
@@ -101,6 +103,24 @@ void judge_failure(const Failure& failure, scenarios::RunResult& result) {
   if (failure.verdict == scenarios::RunVerdict::kCrash) result.cause = "node";
   show_stacks(failure.stacks, result);
   identify_exit(failure.stacks, result);
+  if (failure.property == "hang") {
+    scenarios::add_detail(detail_of_hang(failure.stacks), result);
+    result.former_property = failure.property;
+  } else if (!result.property.starts_with("exit ")) {
+    scenarios::add_detail(failure.detail, result);
+  }
+}
+
+// After a signal, the last line of the log is mostly about something else.
+void identify_by_message(int status, std::string_view log, scenarios::RunResult& result) {
+  if (result.property.starts_with("SIG") || !scenarios::detail_in(result.cause).empty()) return;
+  std::string detail = reason_of(status, log);
+  // The property may have the first words already.
+  const std::string known = result.property.substr(result.property.find(' ') + 1);
+  if (detail == known) return;
+  if (detail.starts_with(known + "-")) detail.erase(0, known.size() + 1);
+  scenarios::add_detail(detail, result);
+  result.former_property = result.property;
 }
 
 void append_log(std::string& log, std::string_view text) {

@@ -18,6 +18,7 @@ struct Failure {
   std::string node;
   std::string last_output = {};
   frames::Stacks stacks = {};
+  std::string detail = {};  // of its identity, if the log has one
 };
 
 // Keeps the end of a node's stderr in `log`, with room for a long dump of stacks.
@@ -32,5 +33,8 @@ void replace_verdict(scenarios::RunResult& result, scenarios::RunVerdict verdict
 // For a run that has ended early, because of an interrupt or of this failure.
 void judge_interrupted(scenarios::RunResult& result);
 void judge_failure(const Failure& failure, scenarios::RunResult& result);
+// For a command that judge_failure() has judged by its exit: makes its message part of the
+// identity.
+void identify_by_message(int status, std::string_view log, scenarios::RunResult& result);
 
 }  // namespace plumbline::programs

@@ -55,6 +55,30 @@ const Thread* owner_of_mutex(const Program& program, const Thread& thread, Word 
   }
 }
 
+const Thread* holder_for(const Program& program, const Thread& waiter) {
+  const std::optional<Event> event = program.scheduler.wait_of(waiter.id);
+  return event && event->kind == Event::kFutex ? owner_of_mutex(program, waiter, event->address)
+                                               : nullptr;
+}
+
+// Other threads only queue for a mutex of the cycle, and differ from seed to seed.
+bool is_in_lock_cycle(const Program& program, const Thread& thread) {
+  const Thread* holder = &thread;
+  for (std::size_t step = 0; holder != nullptr && step < program.threads.size(); ++step) {
+    holder = holder_for(program, *holder);
+    if (holder == &thread) return true;
+  }
+  return false;
+}
+
+frames::Blame blame_of_thread(const Program& program, const Thread& thread, bool is_suspect) {
+  using enum frames::Blame;
+  if (is_suspect) return is_in_lock_cycle(program, thread) ? kInCycle : kLockedOrBusy;
+  const std::optional<Event> event = program.scheduler.endless_wait_of(thread.id);
+  if (event && event->kind == Event::kFutex) return kBlocked;
+  return event && event->kind == Event::kChild ? kNone : kWaits;
+}
+
 std::string describe_event(const Thread& thread, const Event& event) {
   if (thread.waits_for_disk) return "the disk";
   if (thread.blocked_on >= 0) return fmt::format("the descriptor {}", thread.blocked_on);
@@ -72,10 +96,9 @@ std::string describe_event(const Thread& thread, const Event& event) {
 void describe_wait(const Program& program, const Thread& thread, frames::Stack& stack) {
   const std::optional<Event> event = program.scheduler.wait_of(thread.id);
   const bool has_deadline = !program.scheduler.endless_wait_of(thread.id);
-  const Thread* const owner = event && event->kind == Event::kFutex
-                                  ? owner_of_mutex(program, thread, event->address)
-                                  : nullptr;
+  const Thread* const owner = holder_for(program, thread);
   stack.is_suspect = !event || event->kind == Event::kSpin || owner != nullptr;
+  stack.blame = blame_of_thread(program, thread, stack.is_suspect);
   if (owner != nullptr) {
     stack.state =
         "waits for a mutex that " + (owner == &thread ? "it" : title_of(*owner)) + " holds";

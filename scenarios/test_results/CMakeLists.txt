@@ -1,0 +1,2 @@
+plumbline_room(scenarios_test_results)
+target_link_libraries(scenarios_test_results PRIVATE expat)

@@ -1,0 +1,1 @@
+plumbline_script(identities PROGRAMS CASES Hangs Runners Commands Upgrades Long)

@@ -1,0 +1,1 @@
+plumbline_tests(test_test_results DEPS scenarios_test_results)

@@ -113,6 +113,10 @@ Exit exit_of_replay(const ReplayComparison& comparison, const scenarios::RunResu
   return result.verdict == RunVerdict::kIndeterminate ? Exit::kIndeterminate : Exit::kViolation;
 }
 
+std::string moved_crash_point(const scenarios::Scenario& scenario) {
+  return scenario.has_crash_points() ? scenario.program->server->crash->moved : "";
+}
+
 // The line of results.jsonl, and what only a replay knows.
 void print_replay_json(const ReplayArguments& arguments, const scenarios::RunFile& file,
                        const Replayed& replayed, const ReplayComparison& comparison) {
@@ -122,10 +126,16 @@ void print_replay_json(const ReplayArguments& arguments, const scenarios::RunFil
   } else if (!file.plant.empty()) {
     json["planted"] = scenarios::plant_executions();
   }
-  json["recorded"] = {{"trace_hash", file.trace_hash}, {"build", file.build}};
+  json["recorded"] = {{"trace_hash", file.trace_hash},
+                      {"build", file.build},
+                      {"verdict", file.verdict},
+                      {"identity", file.identity}};
+  if (!file.verdict.empty()) json["same_outcome"] = comparison.other_outcome.empty();
   json["identical"] = comparison.is_identical;
   if (!comparison.other_logs.empty()) json["other_logs"] = comparison.other_logs;
   if (!comparison.changes.empty()) json["changes"] = comparison.changes;
+  if (const std::string moved = moved_crash_point(file.scenario); !moved.empty())
+    json["moved"] = moved;
   if (file.is_edited) json["edited"] = true;
   if (arguments.filter.is_given() || replayed.result.verdict != scenarios::RunVerdict::kPass)
     json["last_events"] = *replayed.events;
@@ -183,6 +193,7 @@ std::string text_of_verdict(const scenarios::RunFile& file, const Replayed& repl
         result.unused_overrides.size(), file.overrides.size(), result.unused_overrides.front(),
         file.build == build_id_for(file.scenario) ? "" : ", or the code has changed");
   }
+  if (!comparison.other_outcome.empty()) text += reports::plain(comparison.other_outcome) + "\n";
   text += comparison.sentence + "\n";
   for (const std::string& change : comparison.changes) text += "  " + reports::plain(change) + "\n";
   return text + replayed.inspected.text;
@@ -211,6 +222,8 @@ void print_replay(const ReplayArguments& arguments, const scenarios::RunFile& fi
       scenarios::name_of(result.verdict), result.property.empty() ? "" : ", ", result.property);
   if (file.scenario.program)
     head += "ran " + scenarios::describe_program(*file.scenario.program) + "\n";
+  if (const std::string moved = moved_crash_point(file.scenario); !moved.empty())
+    head += "note: " + moved + "\n";
   const std::string tail = text_of_verdict(file, replayed, comparison);
   print_text("%s", head.c_str());
   const bool failed = result.verdict != scenarios::RunVerdict::kPass;
@@ -230,7 +243,13 @@ void print_replay(const ReplayArguments& arguments, const scenarios::RunFile& fi
 Exit report_replay(const ReplayArguments& arguments, const scenarios::RunFile& file,
                    const Replayed& replayed) {
   if (!replayed.events) return refuse_replay(replayed.events.error());
-  const ReplayComparison comparison = compare_replay(arguments.run, file, replayed.result);
+  const ReplayComparison comparison =
+      compare_replay(arguments.run, file, replayed.result, replayed.line);
+  if (!comparison.missing_program.empty()) {
+    complain("cannot replay the run: the program " + reports::plain(comparison.missing_program) +
+             " is missing, or cannot start; install it with its libraries, and put it on the PATH");
+    return Exit::kUsage;
+  }
   const auto print = arguments.format == "json" ? print_replay_json : print_replay;
   print(arguments, file, replayed, comparison);
   return worst(exit_of_replay(comparison, replayed.result), replayed.inspected.exit);

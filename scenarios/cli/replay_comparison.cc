@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <filesystem>
 #include <set>
+#include <system_error>
 
 #include "nodes/base/hex.h"
 #include "reports/json_fields.h"
 #include "scenarios/cli/changed_inputs.h"
+#include "scenarios/cli/missing_program.h"
 #include "scenarios/run/run_directory.h"
 #include "scenarios/run/run_inputs.h"
 
@@ -18,12 +20,20 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Those of shrunk.json are in the folder shrunk.
-std::string recorded_inputs(const fs::path& run) {
-  for (const fs::path& folder : {run, run.parent_path() / run.stem(), run.parent_path()}) {
-    if (const auto text = reports::file_content(folder / scenarios::kInputsFile)) return *text;
+// That of shrunk.json is the folder shrunk. Empty if no inputs were recorded.
+fs::path folder_of_record(const fs::path& run) {
+  if (run.empty()) return {};
+  for (const fs::path& folder :
+       {run, run.parent_path() / run.stem(), (run / "..").lexically_normal()}) {
+    std::error_code error;
+    if (fs::exists(folder / scenarios::kInputsFile, error)) return folder;
   }
   return {};
+}
+
+std::string recorded_inputs(const fs::path& run) {
+  const fs::path folder = folder_of_record(run);
+  return folder.empty() ? "" : reports::file_content(folder / scenarios::kInputsFile).value_or("");
 }
 
 std::vector<std::string> logs_that_differ(const std::vector<scenarios::LogHash>& recorded,
@@ -47,9 +57,7 @@ std::string sentence_about_logs(std::vector<std::string> names) {
   return fmt::format("the logs of {} differ", fmt::join(names, ", "));
 }
 
-}  // namespace
-
-ReplayComparison compare_replay(const std::string& run, const scenarios::RunFile& file,
+ReplayComparison compare_traces(const std::string& run, const scenarios::RunFile& file,
                                 const scenarios::RunResult& result) {
   const std::string hash = hex16(result.trace_hash);
   ReplayComparison found{"trace hash " + hash};
@@ -86,6 +94,36 @@ ReplayComparison compare_replay(const std::string& run, const scenarios::RunFile
   found.is_nondeterministic = true;
   return with(", but the same build recorded " + file.trace_hash +
               ": the run is not deterministic");
+}
+
+// Earlier releases have saved no identity, or a coarser one. Empty if the outcome is the same.
+std::string compare_outcomes(const scenarios::RunFile& file, const scenarios::RunResult& result,
+                             const reports::Json& line) {
+  const std::string verdict(scenarios::name_of(result.verdict));
+  const std::string identity = line.value("identity", "");
+  const bool is_same = file.identity.empty()
+                           ? file.verdict == verdict && file.property == result.property
+                           : (identity + "/with:").starts_with(file.identity + "/with:") ||
+                                 file.identity == line.value("former_identity", "");
+  if (is_same || file.verdict.empty()) return {};
+  const auto shown = [](const std::string& name, const std::string& detail) {
+    return detail.empty() ? name : name + " (" + detail + ")";
+  };
+  return fmt::format("this is not what was recorded: the replay shows {}, and the record has {}",
+                     shown(verdict, identity.empty() ? result.property : identity),
+                     shown(file.verdict, file.identity.empty() ? file.property : file.identity));
+}
+
+}  // namespace
+
+ReplayComparison compare_replay(const std::string& run, const scenarios::RunFile& file,
+                                const scenarios::RunResult& result, const std::string& line) {
+  ReplayComparison found = compare_traces(run, file, result);
+  if (!found.is_identical || file.verdict != scenarios::name_of(result.verdict))
+    found.other_outcome = compare_outcomes(file, result, reports::parsed(line));
+  if (file.scenario.program && !file.verdict.empty() && !found.is_identical)
+    found.missing_program = missing_program(folder_of_record(run), *file.scenario.program, result);
+  return found;
 }
 
 }  // namespace plumbline::cli

@@ -16,10 +16,15 @@ struct ReplayComparison {
   bool is_nondeterministic = false;
   std::vector<std::string> other_logs = {};  // their names, if only they differ
   std::vector<std::string> changes = {};     // of the inputs, if anything differs
+  // Of a replay that shows another verdict or failure than the recorded one: a sentence on both.
+  std::string other_outcome = {};
+  // The name of a program that the recorded run has had, and that cannot start now.
+  std::string missing_program = {};
 };
 
-// `run` is the argument from which `file` was loaded. The recorded inputs lie beside that.
+// `run` is the argument from which `file` was loaded. The recorded inputs lie beside that. `line`
+// is that of results.jsonl for the replay.
 ReplayComparison compare_replay(const std::string& run, const scenarios::RunFile& file,
-                                const scenarios::RunResult& result);
+                                const scenarios::RunResult& result, const std::string& line);
 
 }  // namespace plumbline::cli

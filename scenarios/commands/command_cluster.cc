@@ -106,6 +106,7 @@ void CommandCluster::start_everything() {
   if (is_preflight(scenario())) return host_->begin(errand_of_preflight(*command_), end);
   if (!scenario().has_crash_points()) return host_->begin(command_->work(), end);
   if (!crash().is_drawn()) return give_up("the work has fewer cases than the number of this seed");
+  if (!crash().missing.empty()) return give_up(crash().missing);
   crash().failing_call ? fail_call() : check_power_loss();
 }
 
@@ -121,7 +122,7 @@ void CommandCluster::check_power_loss() {
   log_ =
       points.size() == 1 ? command_->calls_of_work() : command_->calls_of_recovery(points.front());
   if (log_) crashed_ = crash::crash_at(*log_, points.back());
-  if (!crashed_) return give_up("the program no longer has this crash point, or does not repeat");
+  if (!crashed_) return give_up("the program no longer leaves this disk, or does not repeat");
   Errand check = command_->check(crashed_->disk, *log_, points.back().calls);
   printed_ = *check.printed;
   host_->begin(std::move(check), std::bind_front(&CommandCluster::end_with, this));

@@ -82,6 +82,8 @@ class Commands {
       return works;
     }
     programs::note_lacks_of_machine(program);
+    if (scenario.has_crash_points() && program.server->crash->is_drawn() && of(scenario).works)
+      of(scenario).command->find_saved_case(*program.server->crash);
     return {};
   }
 

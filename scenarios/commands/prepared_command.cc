@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "real/harness/launch_command.h"
 #include "real/inputs/variables.h"
 #include "scenarios/commands/test_reports.h"
+#include "scenarios/crash_points/saved_case.h"
 #include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/programs/failures/failure.h"
 #include "scenarios/programs/settle.h"
@@ -213,6 +215,23 @@ scenarios::CrashSeed PreparedCommand::draw(std::uint64_t seed, bool fails_calls)
   const auto recover = std::bind_front(&PreparedCommand::calls_of_recovery, this);
   return plans_.try_emplace(fails_calls, log_, hosts_.folder, fails_calls, recover)
       .first->second.draw(seed);
+}
+
+void PreparedCommand::find_saved_case(scenarios::CrashSpec& saved) {
+  using harness::quote_for_shell;
+  const auto fails = [this](const std::vector<scenarios::CrashPoint>& points, crash::CallLog& log) {
+    const std::optional<crash::CrashedDisk> crashed = crash::crash_at(log, points.back());
+    return crashed && !run(check(crashed->disk, log, points.back().calls)).has_succeeded();
+  };
+  const std::string search =
+      "plumbline crash" + (spec_.setup.empty() ? "" : " --setup " + quote_for_shell(spec_.setup)) +
+      " --run " + quote_for_shell(scenario_.program->command.front()) + " --check " +
+      quote_for_shell(spec_.check) + (saved.fails_calls ? " --fail-calls" : "") +
+      (scenario_.disk.file_system == scenarios::FileSystem::kPosix ? " --file-system posix" : "");
+  crash::find_saved_case(
+      {log_, hosts_.folder, std::bind_front(&PreparedCommand::calls_of_recovery, this), fails,
+       search},
+      saved);
 }
 
 }  // namespace plumbline::commands

@@ -43,6 +43,8 @@ class PreparedCommand {
   // Null if there is no such case, or if its check fails.
   std::shared_ptr<crash::CallLog> calls_of_recovery(const scenarios::CrashPoint& point);
   scenarios::CrashSeed draw(std::uint64_t seed, bool fails_calls);
+  // See crash::find_saved_case(). REQUIRES: the preflight has passed.
+  void find_saved_case(scenarios::CrashSpec& saved);
 
  private:
   Error refuse(Errand errand, const std::string& what, const Outcome& outcome,

@@ -70,6 +70,7 @@ void Plan::add_source(Source source) {
       turns_.insert({round++, points.size(), sources_.size(), point});
     }
   }
+  source.names = std::make_shared<CallNames>(log, folder_);
   sources_.push_back(std::move(source));
 }
 
@@ -85,7 +86,8 @@ void Plan::add_failures(std::size_t call) {
   for (const Failure failure : failures) {
     const scenarios::CrashSpec spec{.fails_calls = true,
                                     .failing_call = static_cast<std::int64_t>(call),
-                                    .failure = static_cast<std::int64_t>(failure)};
+                                    .failure = static_cast<std::int64_t>(failure),
+                                    .failing = sources_.front().names->name_of_call(call)};
     cases_.push_back({spec, points_done_});
   }
 }
@@ -108,7 +110,9 @@ bool Plan::add_disks(const Turn& turn) {
     if (!seen_.emplace(hash, source.log->points()[turn.point].acks).second) continue;
     cases_.push_back({{.points = source.before}, points_done_});
     cases_.back().spec.points.push_back(
-        {static_cast<std::int64_t>(turn.point), static_cast<std::int64_t>(i)});
+        {static_cast<std::int64_t>(turn.point), static_cast<std::int64_t>(i), std::ssize(all),
+         turn.point == 0 ? std::nullopt
+                         : std::optional(source.names->name_of_call(turn.point - 1))});
   }
   const bool is_first_of_group = turn.source == 0 && turn.round == turn.depth;
   if (is_first_of_group && turn.depth != kSingleLosses && cases_.size() > first)

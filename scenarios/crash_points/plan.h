@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "scenarios/crash_points/call_log.h"
+#include "scenarios/crash_points/saved_case.h"
 #include "scenarios/system/system.h"
 
 namespace plumbline::crash {
@@ -38,6 +39,7 @@ class Plan {
   struct Source {
     std::shared_ptr<CallLog> log;
     std::vector<scenarios::CrashPoint> before;  // empty for the work
+    std::shared_ptr<const CallNames> names = {};
   };
   struct Turn {
     std::size_t round;

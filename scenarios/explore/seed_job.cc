@@ -109,6 +109,7 @@ std::string compare_with_linux(RunFile file, const std::string& run_json) {
   // Other rules give a point other disks. A disk beyond the last one has no verdict.
   for (std::int64_t disk = 0; crash && !crash->points.empty(); ++disk) {
     crash->points.front().disk = disk;
+    crash->points.front().disks.reset();
     const Rerun usual = rerun();
     if (usual.ran && usual.verdict == name_of(RunVerdict::kIndeterminate))
       return "this failure needs --file-system posix: what ext4 and XFS leave at its point passed";

@@ -3,7 +3,9 @@
 #include <functional>
 #include <utility>
 
+#include "real/harness/launch_command.h"
 #include "scenarios/crash_points/cause.h"
+#include "scenarios/crash_points/saved_case.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/run/sim_run.h"
 
@@ -27,7 +29,8 @@ std::unique_ptr<ServerCluster> RecordedServer::cluster_for(CrashRun crash_run,
 
 std::unique_ptr<scenarios::SimCluster> RecordedServer::make_cluster(
     const scenarios::System& system, const scenarios::Scenario& drawn, sim::Options options) {
-  return cluster_for({.points = drawn.program->server->crash->points,
+  const scenarios::CrashSpec& spec = *drawn.program->server->crash;
+  return cluster_for({.points = spec.missing.empty() ? spec.points : CrashRun::Points(),
                       .explain = std::bind_front(&RecordedServer::explain, this)},
                      system, drawn, std::move(options));
 }
@@ -65,14 +68,31 @@ Status RecordedServer::record() {
                "$DATA, or set HOST_FOLDERS"};
 }
 
+std::shared_ptr<crash::CallLog> RecordedServer::recover(const scenarios::CrashPoint& point) const {
+  const Recording recovery = record_after({point});
+  return recovery.passes ? recovery.log : nullptr;
+}
+
 scenarios::CrashSeed RecordedServer::draw(std::uint64_t seed) {
   if (!record()) return {};
-  const auto recover = [this](const scenarios::CrashPoint& point) {
-    const Recording recovery = record_after({point});
-    return recovery.passes ? recovery.log : nullptr;
-  };
-  if (!plan_) plan_.emplace(work_->log, server_->hosts.folder, /*fails_calls=*/false, recover);
+  if (!plan_) {
+    plan_.emplace(work_->log, server_->hosts.folder, /*fails_calls=*/false,
+                  std::bind_front(&RecordedServer::recover, this));
+  }
   return plan_->draw(seed);
+}
+
+void RecordedServer::find_saved_case(scenarios::CrashSpec& saved) {
+  if (!record()) return;
+  const auto fails = [this](const CrashRun::Points& points, crash::CallLog& /*log*/) {
+    return !scenarios::kind_of_failure(run({.points = points})).empty();
+  };
+  const std::string search = "plumbline crash --server " +
+                             harness::quote_for_shell(scenario_.program->command.front()) +
+                             " --workload " + scenario_.workloads.front().kind;
+  crash::find_saved_case({work_->log, server_->hosts.folder,
+                          std::bind_front(&RecordedServer::recover, this), fails, search},
+                         saved);
 }
 
 std::optional<crash::Finding> RecordedServer::explain(CrashRun::Points points) {

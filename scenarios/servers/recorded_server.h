@@ -24,6 +24,8 @@ class RecordedServer {
   // Whether record() has found that this run is no pass.
   bool has_failed() const { return work_ && !work_->passes; }
   scenarios::CrashSeed draw(std::uint64_t seed);
+  // See crash::find_saved_case(). It does nothing if the run is no pass even without a crash.
+  void find_saved_case(scenarios::CrashSpec& saved);
   // `drawn` is the scenario with the points of one seed. This object outlives the cluster.
   std::unique_ptr<scenarios::SimCluster> make_cluster(const scenarios::System& system,
                                                       const scenarios::Scenario& drawn,
@@ -40,6 +42,7 @@ class RecordedServer {
                                              sim::Options options) const;
   scenarios::RunResult run(const CrashRun& crash_run) const;
   Recording record_after(const CrashRun::Points& points) const;
+  std::shared_ptr<crash::CallLog> recover(const scenarios::CrashPoint& point) const;
   std::optional<crash::Finding> explain(CrashRun::Points points);
 
   const scenarios::System system_;

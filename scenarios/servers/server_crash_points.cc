@@ -76,11 +76,12 @@ void ServerCluster::lose_power_at(const scenarios::CrashPoint& point) {
 void ServerCluster::judge_crash_point(scenarios::RunResult& result) const {
   CrashRun::Points points = crash_run_->points;
   if (scenarios::kind_of_failure(result).empty()) {
-    if (points_passed_ == points.size() || result.verdict == scenarios::RunVerdict::kInfrastructure)
-      return;
-    return programs::replace_verdict(
-        result, scenarios::RunVerdict::kIndeterminate, "vacuous",
-        "the server no longer has this crash point, or does not repeat");
+    const std::string missing = points_passed_ < points.size()
+                                    ? "the server no longer leaves this disk, or does not repeat"
+                                    : scenario().program->server->crash->missing;
+    if (missing.empty() || result.verdict == scenarios::RunVerdict::kInfrastructure) return;
+    return programs::replace_verdict(result, scenarios::RunVerdict::kIndeterminate, "vacuous",
+                                     missing);
   }
   points.resize(points_passed_);
   const auto found = crash_run_->explain && crashed_ ? crash_run_->explain(points) : std::nullopt;

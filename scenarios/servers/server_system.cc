@@ -172,9 +172,12 @@ class Preparations {
       program.server->knows_leader =
           system_.has_raft_settings || entry->server->file.knows_leader();
     }
-    if (!scenario.has_crash_points() || program.server->crash->is_drawn() || is_preflight(scenario))
-      return {};
+    if (!scenario.has_crash_points() || is_preflight(scenario)) return {};
     RecordedServer& recording = recording_of(scenario);
+    if (program.server->crash->is_drawn()) {
+      recording.find_saved_case(*program.server->crash);
+      return {};
+    }
     const Status recorded = recording.record();
     if (recording.has_failed()) failed = as_preflight(scenario);
     return recorded;

@@ -339,9 +339,21 @@ void fields(V& v, Pacing& s) {
 }
 
 template <class V>
+void fields(V& v, SavedCall& s) {
+  v("kind", s.kind, {.doc = "Such as write, sync or rename.", .required = true});
+  v("path", s.path, {.doc = "Its file; of a rename or a link, the new name."});
+  v("number", s.number, {.doc = "Among the calls of this kind and path.", .low = 1});
+  v("number_among_similar", s.number_among_similar,
+    {.doc = "The same for paths that differ only in numbers or random letters.", .low = 1});
+}
+
+template <class V>
 void fields(V& v, CrashPoint& s) {
   v("calls", s.calls, {.doc = "Changes and syncs of files before the power goes."});
   v("disk", s.disk, {.doc = "Which of the disks that this can leave; 0 loses nothing."});
+  v("disks", s.disks, {.doc = "How many there were. If that has changed, a replay tries each."});
+  v("after", s.after,
+    {.doc = "The last of those calls. A replay looks for it, and not for `calls`."});
 }
 
 template <class V>
@@ -349,6 +361,7 @@ void fields(V& v, CrashSpec& s) {
   v("fails_calls", s.fails_calls, {.doc = "Each write or sync fails in turn."});
   v("points", s.points, {.doc = "A seed's loss of power, and perhaps one in the recovery."});
   v("failing_call", s.failing_call, {.doc = "Calls before the one that fails in a seed."});
+  v("failing", s.failing, {.doc = "That call. A replay looks for it, and not for `failing_call`."});
   v("failure", s.failure,
     {.doc = "How it fails. A write: 0, EIO; 1, ENOSPC. A sync loses: 2, all; 3, its first page; 4, "
             "its last page.",

@@ -82,6 +82,17 @@ std::string find_open_range(Scenario scenario) {
   return open;
 }
 
+// A replay would look for the saved call or disk, and so undo a number that the user has set.
+void forget_replaced_calls(const CrashSpec& before, CrashSpec& now) {
+  if (now.failing_call != before.failing_call) now.failing.reset();
+  for (std::size_t i = 0; i < std::min(before.points.size(), now.points.size()); ++i) {
+    CrashPoint& point = now.points[i];
+    if (point.calls != before.points[i].calls) point.after.reset();
+    if (point.calls != before.points[i].calls || point.disk != before.points[i].disk)
+      point.disks.reset();
+  }
+}
+
 }  // namespace
 
 Result<RunFile> with_setting(const RunFile& run, std::string_view setting) {
@@ -102,6 +113,9 @@ Result<RunFile> with_setting(const RunFile& run, std::string_view setting) {
   if (!changed) return changed;
   if (find_open_range(changed->scenario) != find_open_range(run.scenario))
     return refuse("a run needs one number here, not a range");
+  if (run.scenario.has_crash_points() && changed->scenario.has_crash_points())
+    forget_replaced_calls(*run.scenario.program->server->crash,
+                          *changed->scenario.program->server->crash);
   changed->has_raft_settings = run.has_raft_settings;
   changed->is_edited = true;
   changed->trace_hash.clear();

@@ -334,10 +334,23 @@ enum class Mode {
               // replicas catch up
 };
 
+// Names a call that changes or syncs a file, so that a replay finds it in a program that has
+// changed (scenarios/crash_points/saved_case.h).
+struct SavedCall {
+  std::string kind;
+  std::string path;
+  std::int64_t number = 1;                // among the calls of this kind and path
+  std::int64_t number_among_similar = 1;  // whose paths differ only in generated parts
+
+  friend bool operator==(const SavedCall&, const SavedCall&) = default;
+};
+
 // One loss of power of `plumbline crash`.
 struct CrashPoint {
   std::int64_t calls = 0;  // that have changed or synced a file since the start, or the last loss
   std::int64_t disk = 0;   // an index into sim::list_crash_cases()
+  std::optional<std::int64_t> disks = {};  // the size of that list
+  std::optional<SavedCall> after = {};     // the last of `calls`
 
   friend bool operator==(const CrashPoint&, const CrashPoint&) = default;
 };
@@ -349,6 +362,11 @@ struct CrashSpec {
   std::vector<CrashPoint> points = {};  // the second one is in the recovery from the first
   std::optional<std::int64_t> failing_call = {};  // counted like CrashPoint::calls
   std::optional<std::int64_t> failure = {};       // sim::CallFailure::Kind
+  std::optional<SavedCall> failing = {};
+  // The system sets these for a saved case, and no file has them: where it has found the case
+  // instead, or why the program lacks it.
+  std::string moved = {};
+  std::string missing = {};
 
   bool is_drawn() const { return !points.empty() || failing_call; }
   friend bool operator==(const CrashSpec&, const CrashSpec&) = default;

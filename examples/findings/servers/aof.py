@@ -3,7 +3,7 @@
 import os
 import sys
 
-from servers.steps import acknowledge, acknowledged, connect, start
+from servers.steps import acknowledge, acknowledged, connect, require, start
 
 
 def ask(request: str) -> str:
@@ -24,6 +24,7 @@ def add(*values: int) -> None:
 
 
 def check(name: str) -> None:
+    require(f"{name}-check-aof")
     try:
         serve(name)
     except SystemExit:  # the server's message and its manual prescribe this repair

@@ -8,6 +8,7 @@ from collections.abc import Callable
 
 DATA = os.environ["DATA"]
 TMPDIR = os.environ.get("TMPDIR", "/tmp")
+CANNOT_RUN = 127  # as in the shell; a finding ends with status 1
 
 
 def acknowledge(*words: object) -> None:
@@ -26,13 +27,22 @@ def configure(text: str) -> str:
     return file.name
 
 
+def require(program: str) -> None:
+    """For a program that only some disks need. Without it, the preflight then fails."""
+    if not any(os.access(f"{one}/{program}", os.X_OK) for one in os.environ["PATH"].split(":")):
+        print(f"{program} is not on the PATH", file=sys.stderr)
+        sys.exit(CANNOT_RUN)
+
+
 def start(command: str, is_ready: Callable[[], object]) -> int:
     """Starts a server in $DATA, and returns its process once `is_ready` is true."""
     server = os.posix_spawnp("sh", ["sh", "-c", f'cd "$DATA" && exec {command} >&2'], os.environ)
     for attempt in range(30):
         time.sleep(0.05 * (attempt + 1))
-        if os.waitpid(server, os.WNOHANG)[0]:
-            sys.exit("the server does not start")
+        has_ended, status = os.waitpid(server, os.WNOHANG)
+        if has_ended:
+            is_missing = os.waitstatus_to_exitcode(status) in (126, CANNOT_RUN)
+            sys.exit(CANNOT_RUN if is_missing else "the server does not start")
         try:
             if is_ready():
                 return server

@@ -1,6 +1,8 @@
 #include "sim/crash_states.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <cstring>
 #include <optional>
 #include <set>
@@ -53,6 +55,59 @@ void add_lost_bytes(const Cached& before, std::vector<Losses::Bytes>& all) {
   }
   if (kept < before.size) add(kept, before.size);
 }
+
+// The fates of one file's sectors under the rules of Linux. No sector is torn. And a page gets or
+// loses its block in one commit of the journal, which follows a flush of the device. So the first
+// write to a block survives whole or not at all, and so does a hole that is punched. The first
+// sector of such a change decides for all.
+class LinuxFates {
+ public:
+  LinuxFates(const Journal& journal, const Inode& file, std::uint64_t size, CrashChoices& choices)
+      : journal_(journal), file_(file), size_(size), choices_(choices) {}
+
+  SectorFate operator()(std::uint64_t sector, std::uint32_t versions) {
+    if (page_ != sector / kSectorsPerPage) choose_page(sector / kSectorsPerPage);
+    const std::uint32_t age = ages_.at(sector % kSectorsPerPage);
+    return age < versions ? SectorFate{SectorFate::Kind::kNew, age} : SectorFate{};
+  }
+
+ private:
+  void choose_page(std::uint64_t page) {
+    page_ = page;
+    const auto& slot = file_.pages().at(page);
+    const std::uint64_t start = page * kSectorsPerPage;
+    std::array<std::uint32_t, kSectorsPerPage> versions{};
+    for (std::uint64_t i = 0; i < kSectorsPerPage; ++i) {
+      versions[i] = slot.count_versions(start + i);
+      const SectorFate fate = versions[i] > 0
+                                  ? choices_.choose_fate(file_, size_, start + i, versions[i])
+                                  : SectorFate{};
+      ages_[i] = fate.kind == SectorFate::Kind::kOld ? versions[i] : fate.version;
+    }
+    if (slot.cached == nullptr && slot.dirty == UINT8_MAX) {
+      const bool is_punched = ages_[0] == 0;
+      for (std::uint32_t& age : ages_) age = is_punched ? 0 : std::max(age, 1U);
+    }
+    const std::uint8_t first = slot.durable == nullptr ? journal_.first_sectors(file_, page) : 0;
+    const auto leader = static_cast<std::uint64_t>(std::countr_zero(first));
+    if (first == 0 || (start + leader) * kSectorBytes >= size_) return;
+    if (ages_[leader] == versions[leader]) {
+      ages_ = versions;
+      return;
+    }
+    for (std::uint64_t i = 0; i < kSectorsPerPage; ++i) {
+      if ((first >> i & 1) != 0) ages_[i] = std::min(ages_[i], versions[i] - 1);
+    }
+  }
+
+  const Journal& journal_;
+  const Inode& file_;
+  std::uint64_t size_;
+  CrashChoices& choices_;
+  std::optional<std::uint64_t> page_;
+  // For each sector of that page: its SectorFate::version, or the number of its versions for kOld.
+  std::array<std::uint32_t, kSectorsPerPage> ages_{};
+};
 
 // Makes its decisions like an odometer: each round takes the next combination.
 class AllChoices final : public CrashChoices {
@@ -128,12 +183,11 @@ Losses lose_unsynced(DiskState& disk, CrashChoices& choices) {
     const auto sizes = last ? journal->possible_sizes(file, *last) : std::vector<std::uint64_t>();
     const std::uint64_t size =
         last ? sizes.at(choices.choose_size(file, sizes)) : choices.choose_any_size(file);
-    const auto choose_fate = [&](std::uint64_t sector, std::uint32_t versions) {
-      SectorFate fate = choices.choose_fate(file, size, sector, versions);
-      if (last && fate.kind == SectorFate::Kind::kTorn) fate.kind = SectorFate::Kind::kNew;
-      return fate;
+    const auto choose_any_fate = [&](std::uint64_t sector, std::uint32_t versions) {
+      return choices.choose_fate(file, size, sector, versions);
     };
-    file.lose_power(choose_fate, size);
+    last ? file.lose_power(LinuxFates(*journal, file, size, choices), size)
+         : file.lose_power(choose_any_fate, size);
     add_lost_bytes(before, losses.bytes);
   }
   disk.lose_names([&](const NameChange& change) {
@@ -147,8 +201,14 @@ Losses lose_unsynced(DiskState& disk, CrashChoices& choices) {
 
 bool for_each_crash_state(const DiskState& disk, const std::function<bool(DiskState)>& visit) {
   AllChoices choices;
+  const auto files = disk.files();
   for (bool has_more = true; has_more;) {
     DiskState left = disk.copy();
+    // A copy has dropped what failed syncs have left in the cache, and with it their doubt.
+    const auto copies = left.files();
+    for (std::size_t i = 0; i < files.size(); ++i) {
+      if (files[i]->has_lost()) *copies[i] = *files[i];
+    }
     lose_unsynced(left, choices);
     has_more = choices.advance();
     if (!visit(std::move(left))) return !has_more;

@@ -268,7 +268,8 @@ Status SimDisk::sync(Yield& yield, Inode& file, std::uint64_t path, const Inode:
     };
   }
   if (spared) {
-    store([&] { file.fail_sync(point, spared); });
+    // After an error in the pages, ext4 and XFS return without a commit of their journal.
+    file.fail_sync(point, spared, /*leaves_doubt=*/machine_.disk.has_journal());
     tell(disk_records::kSyncFailed, path);
     return Errc::kIo;
   }

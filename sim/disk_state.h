@@ -39,10 +39,10 @@ struct SectorFate {
 // shared, so a durable image costs nothing and a sync copies no bytes.
 //
 // Invariants, for each sector: neither dirty nor lost: both sides are equal. Dirty: written since
-// it was last made durable. Lost: a failed sync forgot it; the cache has bytes that will never be
-// written back.
+// it was last made durable. Lost: a failed sync forgot it; the cache has bytes that no sync
+// writes.
 class Inode {
-  // What a dirty sector held before it was overwritten. A power loss may leave it.
+  // What a sector held before it was overwritten or lost. A power loss may leave it.
   struct Version {
     std::uint64_t sector;
     Sector bytes;
@@ -55,6 +55,9 @@ class Inode {
     std::uint8_t lost = 0;
     std::uint64_t first_sync = 0;  // a sync with a lower number has older bytes than `durable`
     std::vector<Version> overwritten = {};  // oldest first
+
+    // How many contents a loss of power can leave of this sector, beside the durable one.
+    std::uint32_t count_versions(std::uint64_t sector) const;
   };
 
  public:
@@ -107,8 +110,12 @@ class Inode {
   SyncPoint begin_sync(std::uint64_t from, std::uint64_t to);
   void finish_sync(const SyncPoint& point);
   // The sync failed: of what it covered, the sectors for which `survives` says so became durable,
-  // and none is dirty any more.
-  void fail_sync(const SyncPoint& point, const std::function<bool(std::uint64_t sector)>& survives);
+  // and none is dirty any more. If it `leaves_doubt`, the size is not durable, and the other
+  // sectors get a fate at a loss of power, unless they have left the cache by then.
+  void fail_sync(const SyncPoint& point, const std::function<bool(std::uint64_t sector)>& survives,
+                 bool leaves_doubt = false);
+  // Makes the lost sectors dirty in the pages of [from, to).
+  void dirty_lost(std::uint64_t from, std::uint64_t to);
 
   // What a failed sync forgot leaves the cache, so that the next read finds what the disk holds.
   void evict_lost();

@@ -134,6 +134,8 @@ void FileSystem::write(const Name& file, std::string_view path, std::uint64_t of
   }
   journal_.note_write(state_, file, offset, offset + bytes.size(), is_mapped);
   if (!disk_.damage_write(*file.file, offset, bytes)) file.file->write(offset, bytes);
+  // Linux writes whole blocks, also if a failed sync has left the rest of this one unwritten.
+  if (journal_.is_ordered() && !bytes.empty()) file.file->dirty_lost(offset, offset + bytes.size());
   disk_.tell(disk_records::kWrite, name_in_trace(path), offset, bytes.size(), hash_bytes(bytes));
   crash_if_armed();
 }
@@ -149,6 +151,7 @@ void FileSystem::resize(const Name& file, std::string_view path, std::uint64_t s
   // ext4 grows a file of fallocate in steps, and XFS first writes what was appended.
   if (size > old_size) journal_.note_size(state_, file, size);
   if (journal_.is_ordered()) journal_.cut(state_, file, std::string(path), size, size);
+  journal_.note_resize(file);
   file.file->resize(size);
   disk_.tell(disk_records::kResize, name_in_trace(path), size);
   crash_if_armed();
@@ -176,6 +179,7 @@ void FileSystem::replace_end(const Name& file, std::string_view path, std::uint6
   announce({Kind::kResize, std::string(path), "", inode.id(), 0, size});
   journal_.note_size(state_, file, inode.size());
   if (journal_.is_ordered()) journal_.cut(state_, file, std::string(path), offset, size);
+  journal_.note_resize(file);
   inode.resize(offset);
   for (const auto& [at, bytes] : pieces) inode.write(at, bytes);
   inode.resize(size);
@@ -229,10 +233,7 @@ Status FileSystem::sync(Yield& yield, const Name& file, const std::string& path,
   std::uint64_t last = is_data_only ? 0 : journal_.last_change_of(state_, file, path);
   Inode::SyncPoint point;
   if (inode != nullptr) {
-    const bool is_whole = scope.from == 0 && scope.to >= inode->size();
-    point = is_whole ? inode->begin_sync() : inode->begin_sync(scope.from, scope.to);
-    if (journal_.is_ordered())
-      point.size = std::max(point.size, journal_.size_after_commit(*inode));
+    point = journal_.begin_sync(*inode, scope.from, scope.to);
     last = std::max(last, journal_.needed_for_data(*inode, point));
   }
   const auto store = [&](const std::function<void()>& write) {
@@ -253,8 +254,11 @@ Status FileSystem::sync(Yield& yield, const Name& file, const std::string& path,
                ? spared_by(failure_->kind, point)
                : nullptr;
   };
-  if (inode != nullptr && (!point.pages.empty() || point.size != inode->durable_size()))
-    return disk_.sync(yield, *inode, name_in_trace(path), point, store, before_effect);
+  if (inode != nullptr && (!point.pages.empty() || point.size != inode->durable_size())) {
+    Status status = disk_.sync(yield, *inode, name_in_trace(path), point, store, before_effect);
+    if (!status && status.error().code == Errc::kIo) journal_.note_failure(file, point);
+    return status;
+  }
   if (!wait(yield, path, /*is_sync=*/journal_.has_pending(state_, last))) return Errc::kIo;
   announce(call);
   if (disk_.machine_.runtime->ending()) return Errc::kCrashed;

@@ -33,6 +33,11 @@ char* sector_of(Page& page, std::uint64_t sector) {
 
 }  // namespace
 
+std::uint32_t Inode::Slot::count_versions(std::uint64_t sector) const {
+  const auto older = std::ranges::count(overwritten, sector, &Version::sector);
+  return static_cast<std::uint32_t>(older) + ((dirty & bit_of(sector)) != 0 ? 1 : 0);
+}
+
 Inode::Slot& Inode::slot_at(std::uint64_t page) {
   const auto [found, is_new] = slots_.try_emplace(page);
   if (is_new) found->second.first_sync = sync_number_ + 1;
@@ -283,9 +288,9 @@ void Inode::settle(Slot& slot, const SyncPoint::Covered& covered) {
     slot.dirty = static_cast<std::uint8_t>(slot.dirty & ~bit_of(i));
   }
   std::erase_if(slot.overwritten, [&](const Version& version) {
-    const bool is_older = (covered.sectors & bit_of(version.sector)) != 0 &&
-                          version.first_sync <= slot.first_sync;
-    return is_older || (slot.dirty & bit_of(version.sector)) == 0;
+    const bool is_older =
+        (covered.sectors & bit_of(version.sector)) != 0 && version.first_sync <= slot.first_sync;
+    return is_older || ((slot.dirty | slot.lost) & bit_of(version.sector)) == 0;
   });
   if (slot.overwritten.empty()) slot.overwritten.shrink_to_fit();
 }
@@ -316,7 +321,8 @@ void Inode::finish_sync(const SyncPoint& point) {
 }
 
 void Inode::fail_sync(const SyncPoint& point,
-                      const std::function<bool(std::uint64_t sector)>& survives) {
+                      const std::function<bool(std::uint64_t sector)>& survives,
+                      bool leaves_doubt) {
   for (const SyncPoint::Covered& covered : point.pages) {
     Slot* const slot = take_turn(point, covered.page);
     if (slot == nullptr) continue;
@@ -327,14 +333,32 @@ void Inode::fail_sync(const SyncPoint& point,
         kept = static_cast<std::uint8_t>(kept | bit_of(i));
     }
     const std::uint8_t before = slot->dirty;
+    const std::vector<Version> versions = slot->overwritten;
     if (kept != 0) make_durable(*slot, kept, covered.content);
     settle(*slot, covered);
     const std::uint8_t forgotten = static_cast<std::uint8_t>(before & ~slot->dirty & ~kept);
     slot->lost = static_cast<std::uint8_t>(slot->lost | forgotten);
     any_lost_ = any_lost_ || forgotten != 0;
+    if (!leaves_doubt) continue;
+    // The kernel may have written any version before the sync, or the device before its error.
+    for (const Version& version : versions) {
+      if ((forgotten & bit_of(version.sector)) != 0) slot->overwritten.push_back(version);
+    }
+    for (std::uint64_t i = 0; i < kSectorsPerPage; ++i) {
+      if ((forgotten & bit_of(i)) != 0) note_overwritten(*slot, covered.page * kSectorsPerPage + i);
+    }
   }
-  // Metadata went through the journal, as it usually does.
-  finish_size(point);
+  if (!leaves_doubt) finish_size(point);
+}
+
+void Inode::dirty_lost(std::uint64_t from, std::uint64_t to) {
+  for (auto one = slots_.lower_bound(from / kPageBytes);
+       any_lost_ && one != slots_.end() && one->first * kPageBytes < to; ++one) {
+    Slot& slot = one->second;
+    slot.dirty = static_cast<std::uint8_t>(slot.dirty | std::exchange(slot.lost, 0));
+    dirty_from_ = std::min(dirty_from_, one->first);
+    dirty_to_ = std::max(dirty_to_, one->first + 1);
+  }
 }
 
 bool Inode::has_lost() const {
@@ -350,7 +374,9 @@ void Inode::evict_lost() {
       std::memcpy(sector_of(writable(slot.cached), i), sector_of(content(slot.durable), i),
                   kSectorBytes);
     }
-    slot.lost = 0;
+    const std::uint8_t lost = std::exchange(slot.lost, 0);
+    std::erase_if(slot.overwritten,
+                  [lost](const Version& version) { return (lost & bit_of(version.sector)) != 0; });
   }
 }
 
@@ -358,9 +384,9 @@ void Inode::apply(Slot& slot, std::uint64_t sector, const SectorFate& fate) {
   if (fate.kind == SectorFate::Kind::kOld) return;
   Sector bytes;
   std::memcpy(bytes.data(), sector_of(content(slot.cached), sector), kSectorBytes);
-  std::uint32_t version = 0;
+  std::uint32_t version = (slot.dirty & bit_of(sector)) != 0 ? 1 : 0;
   for (auto older = slot.overwritten.rbegin(); older != slot.overwritten.rend(); ++older) {
-    if (older->sector == sector && ++version == fate.version) bytes = older->bytes;
+    if (older->sector == sector && version++ == fate.version) bytes = older->bytes;
   }
   const std::size_t count = fate.kind == SectorFate::Kind::kTorn ? fate.torn_bytes : kSectorBytes;
   std::memcpy(sector_of(writable(slot.durable), sector), bytes.data(), count);
@@ -377,12 +403,10 @@ void Inode::lose_power(
     std::uint64_t size) {
   replace_pages(pages_for(size));
   for (auto& [page, slot] : slots_) {
-    for (std::uint64_t i = 0; i < kSectorsPerPage && slot.dirty != 0; ++i) {
+    for (std::uint64_t i = 0; i < kSectorsPerPage && (slot.dirty | slot.lost) != 0; ++i) {
       const std::uint64_t sector = page * kSectorsPerPage + i;
-      if ((slot.dirty & bit_of(i)) == 0) continue;
-      const auto older = std::ranges::count_if(
-          slot.overwritten, [sector](const auto& version) { return version.sector == sector; });
-      apply(slot, sector, fate(sector, static_cast<std::uint32_t>(1 + older)));
+      const std::uint32_t versions = slot.count_versions(sector);
+      if (versions > 0) apply(slot, sector, fate(sector, versions));
     }
     if (page == size / kPageBytes) cut_platter(size);
     slot = {slot.durable, slot.durable};

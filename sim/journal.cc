@@ -10,6 +10,14 @@ namespace {
 
 std::uint64_t next_border(std::uint64_t offset) { return (offset / kPageBytes + 1) * kPageBytes; }
 
+// A bit for each sector of the page that has a byte of [from, to). REQUIRES: one has.
+std::uint8_t sectors_in(std::uint64_t page, std::uint64_t from, std::uint64_t to) {
+  const std::uint64_t start = page * kPageBytes;
+  const std::uint64_t first = (std::max(from, start) - start) / kSectorBytes;
+  const std::uint64_t last = (std::min(to - start, kPageBytes) - 1) / kSectorBytes;
+  return static_cast<std::uint8_t>((2U << last) - (1U << first));
+}
+
 }  // namespace
 
 std::shared_ptr<Journal> Journal::copy(const std::function<void(Name&)>& detach) const {
@@ -21,7 +29,9 @@ std::shared_ptr<Journal> Journal::copy(const std::function<void(Name&)>& detach)
 
 Journal::File& Journal::unsynced(const Name& file) {
   PLUMB_ASSERT(!file.is_directory());
-  return files_.try_emplace(file.file->id(), File{file}).first->second;
+  File& one = files_.try_emplace(file.file->id(), File{file}).first->second;
+  one.is_written = false;
+  return one;
 }
 
 void Journal::note_creation(const DiskState& disk, const Name& file) {
@@ -49,7 +59,10 @@ void Journal::note_write(const DiskState& disk, const Name& file, std::uint64_t 
   for (std::uint64_t page = from / kPageBytes; page * kPageBytes < to; ++page) {
     const auto found = pages.find(page);
     if (found != pages.end() && found->second.cached != nullptr) continue;
-    if (!is_mapped) unsynced(file).new_pages.emplace(page, disk.last_change());
+    // If a hole is not durable yet, the page may still have its old block.
+    const bool is_hole = found == pages.end() || found->second.dirty == 0;
+    const std::uint8_t sectors = is_hole && from < to ? sectors_in(page, from, to) : 0;
+    if (!is_mapped) unsynced(file).new_pages.emplace(page, NewPage{disk.last_change(), sectors});
     const std::uint64_t end = (page + 1) * kPageBytes;
     if (end < std::max(to, file.file->size())) note_size(disk, file, end);
   }
@@ -65,11 +78,45 @@ void Journal::cut(DiskState& disk, const Name& file, std::string path, std::uint
   File& one = unsynced(file);
   const std::uint64_t number = disk.next_change_++;
   const std::uint64_t first = (offset + kPageBytes - 1) / kPageBytes;
-  Cut cut{size, first, file.file->replace_pages(first), one.sizes};
+  Cut cut{size,
+          first,
+          file.file->replace_pages(first),
+          one.sizes,
+          {one.new_pages.lower_bound(first), one.new_pages.end()}};
   one.new_pages.erase(one.new_pages.lower_bound(first), one.new_pages.end());
   one.sizes.erase(one.sizes.upper_bound(size), one.sizes.end());
   one.sizes.emplace(size, number);
   changes_.push_back({number, file, std::move(path), {}, std::move(cut)});
+}
+
+void Journal::note_failure(const Name& file, const Inode::SyncPoint& point) {
+  File& one = unsynced(file);
+  one.promised_size = size_after_commit(*file.file);
+  const Inode::Pages& pages = file.file->pages();
+  for (const Inode::SyncPoint::Covered& covered : point.pages) {
+    // ext4 can make a block readable although its write has failed.
+    if (one.new_pages.contains(covered.page)) one.new_pages.at(covered.page).sectors = 0;
+    // A write during the sync has made the whole page dirty again.
+    if (is_ordered() && pages.contains(covered.page) && pages.at(covered.page).dirty != 0)
+      file.file->dirty_lost(covered.page * kPageBytes, (covered.page + 1) * kPageBytes);
+  }
+}
+
+void Journal::note_resize(const Name& file) {
+  if (files_.contains(file.file->id())) unsynced(file).promised_size.reset();
+}
+
+Inode::SyncPoint Journal::begin_sync(Inode& file, std::uint64_t from, std::uint64_t to) {
+  const bool is_whole = from == 0 && to >= file.size();
+  Inode::SyncPoint point = is_whole ? file.begin_sync() : file.begin_sync(from, to);
+  const auto found = files_.find(file.id());
+  if (found != files_.end() && found->second.promised_size) {
+    std::uint64_t& promised = *found->second.promised_size;
+    const std::uint64_t end = point.pages.empty() ? 0 : (point.pages.back().page + 1) * kPageBytes;
+    promised = point.size = std::min(point.size, std::max(promised, std::min(end, to)));
+  }
+  if (is_ordered()) point.size = std::max(point.size, size_after_commit(file));
+  return point;
 }
 
 const Journal::Change* Journal::find_last_cut(const Inode& file) const {
@@ -99,7 +146,8 @@ std::uint64_t Journal::needed_for_data(const Inode& file, const Inode::SyncPoint
   if (const auto size = one.sizes.lower_bound(point.size); size != one.sizes.end())
     last = point.size > size_after_commit(file) ? std::max(last, size->second) : last;
   for (const Inode::SyncPoint::Covered& covered : point.pages) {
-    if (one.new_pages.contains(covered.page)) last = std::max(last, one.new_pages.at(covered.page));
+    if (one.new_pages.contains(covered.page))
+      last = std::max(last, one.new_pages.at(covered.page).after);
   }
   return last;
 }
@@ -161,8 +209,9 @@ void Journal::note_sync(const Inode& file, const Inode::SyncPoint& point) {
 }
 
 bool Journal::has_unsynced_bytes() const {
-  return std::ranges::any_of(files_,
-                             [](const auto& one) { return one.second.name.file->is_dirty(); });
+  return std::ranges::any_of(files_, [](const auto& one) {
+    return !one.second.is_written && one.second.name.file->is_dirty();
+  });
 }
 
 std::size_t Journal::write_back(DiskState& disk, bool is_everything) {
@@ -171,19 +220,24 @@ std::size_t Journal::write_back(DiskState& disk, bool is_everything) {
   std::size_t count = 0;
   for (auto next = files_.begin(); next != files_.end();) {
     const auto one = next++;
+    if (one->second.is_written) continue;
     if (!std::exchange(one->second.is_old, true) && !is_everything) continue;
     Inode& file = *one->second.name.file;
     count += file.is_dirty() ? 1 : 0;
-    const Inode::SyncPoint point = file.begin_sync();
+    const Inode::SyncPoint point = begin_sync(file);
     commit(disk, needed_for_data(file, point));
     file.finish_sync(point);
-    files_.erase(one);
+    one->second.new_pages.clear();
+    one->second.is_old = false;
+    one->second.is_written = true;
+    if (!file.is_dirty()) files_.erase(one);
   }
   return count;
 }
 
 bool Journal::is_empty(const DiskState& disk) const {
-  return files_.empty() && !has_pending(disk, UINT64_MAX);
+  return std::ranges::all_of(files_, [](const auto& one) { return one.second.is_written; }) &&
+         !has_pending(disk, UINT64_MAX);
 }
 
 std::vector<std::uint64_t> Journal::pending_numbers(const DiskState& disk) const {
@@ -204,7 +258,10 @@ std::vector<Journal::Change> Journal::lose_changes(
     if (change.attributes_before) *change.file.attributes = *change.attributes_before;
     if (!change.cut) continue;
     change.file.file->replace_pages(change.cut->first_page, std::move(change.cut->pages));
-    unsynced(change.file).sizes = std::move(change.cut->sizes);
+    File& one = unsynced(change.file);
+    one.sizes = std::move(change.cut->sizes);
+    one.new_pages.erase(one.new_pages.lower_bound(change.cut->first_page), one.new_pages.end());
+    one.new_pages.merge(change.cut->new_pages);
   }
   for (const Change& change : kept) apply(change);
   return lost;
@@ -218,6 +275,12 @@ std::vector<std::uint64_t> Journal::possible_sizes(const Inode& file, std::uint6
     if (size > file.durable_size() && after <= last) possible.push_back(size);
   }
   return possible;
+}
+
+std::uint8_t Journal::first_sectors(const Inode& file, std::uint64_t page) const {
+  if (!files_.contains(file.id())) return 0;
+  const NewPages& pages = files_.at(file.id()).new_pages;
+  return pages.contains(page) ? pages.at(page).sectors : 0;
 }
 
 }  // namespace plumbline::sim

@@ -25,12 +25,19 @@ namespace plumbline::sim {
 // a pending cut has replaced are all that is needed to undo it.
 class Journal {
  public:
+  // A page that needs a block.
+  struct NewPage {
+    std::uint64_t after;   // the last change before its first write
+    std::uint8_t sectors;  // see first_sectors()
+  };
+  using NewPages = std::map<std::uint64_t, NewPage>;  // by number
   // A call has set the size of a file, and replaced its pages from some place on.
   struct Cut {
     std::uint64_t size;  // that it leaves on the disk
     std::uint64_t first_page;
     Inode::Pages pages;                            // before it, from the first page on
     std::map<std::uint64_t, std::uint64_t> sizes;  // File::sizes before it
+    NewPages new_pages;                            // among `pages`
   };
   struct Change {
     std::uint64_t number;
@@ -57,6 +64,12 @@ class Journal {
   void cut(DiskState& disk, const Name& file, std::string path, std::uint64_t offset,
            std::uint64_t size);
 
+  // A sync has failed, or a call has set the size. See File::promised_size.
+  void note_failure(const Name& file, const Inode::SyncPoint& point);
+  void note_resize(const Name& file);
+
+  // Covers the pages of [from, to), and the size that such a sync makes durable.
+  Inode::SyncPoint begin_sync(Inode& file, std::uint64_t from = 0, std::uint64_t to = UINT64_MAX);
   // The last change that is needed to read what this sync covers.
   std::uint64_t needed_for_data(const Inode& file, const Inode::SyncPoint& point) const;
   // The last change of the attributes or the names of a file, or of a directory and its entries.
@@ -82,6 +95,8 @@ class Journal {
   std::vector<Change> lose_changes(const std::function<bool(std::uint64_t number)>& survives);
   // After that: the sizes that the file can have if `last` is the last surviving change, ascending.
   std::vector<std::uint64_t> possible_sizes(const Inode& file, std::uint64_t last) const;
+  // A bit for each sector of the unsynced write that has given this page its block; otherwise 0.
+  std::uint8_t first_sectors(const Inode& file, std::uint64_t page) const;
   void forget_files() { files_.clear(); }
 
   FileSystemRules rules;
@@ -91,13 +106,16 @@ class Journal {
   // A file with unsynced changes.
   struct File {
     Name name;
-    bool is_old = false;  // it has seen a write_back()
+    bool is_old = false;      // it has seen a write_back()
+    bool is_written = false;  // only its size is in doubt, which no write_back() changes
     std::uint64_t creation = 0;
     // Sizes that the disk may get by itself, each with the change after which the file has first
     // been that long. Both ascend together.
     std::map<std::uint64_t, std::uint64_t> sizes = {};
-    // The pages that need a block, each with the change after which it was first written.
-    std::map<std::uint64_t, std::uint64_t> new_pages = {};
+    NewPages new_pages = {};
+    // After a failed sync, later ones make at most this size durable. XFS raises the size on the
+    // disk only to the end of a page that it has written.
+    std::optional<std::uint64_t> promised_size = {};
   };
 
   File& unsynced(const Name& file);

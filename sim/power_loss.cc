@@ -71,11 +71,15 @@ class DrawnChoices final : public CrashChoices {
   SectorFate choose_fate(const Inode& file, std::uint64_t /*size*/, std::uint64_t sector,
                          std::uint32_t versions) override {
     if (temper_ == Temper::kNothingSurvives) return {SectorFate::Kind::kOld, 0, 0};
+    const Key key = loss_.with(file.key()).with(sector);
+    // The failed sync has already drawn what it loses, so few of those sectors are there after all.
+    if ((file.pages().at(sector / kSectorsPerPage).lost >> sector % kSectorsPerPage & 1) != 0 &&
+        (temper_ != Temper::kEachOnItsOwn || below(key.of("disk.survive_failed"), 4) != 0))
+      return {};
     if (temper_ == Temper::kEverythingSurvives) return {SectorFate::Kind::kNew, 0, 0};
     if (engine_.options.disk.torn_block_ppm != 0) {
       written_[file.id()][sector / kSectorsPerPage].insert(sector);
     }
-    const Key key = loss_.with(file.key()).with(sector);
     SectorFate fate;
     const std::uint64_t how = below(key.of("disk.survive"), 5);
     if (how < 2) return fate;

@@ -352,7 +352,133 @@ TEST(FileSystem, ASecondSyncDoesNotRepairAFailedOne) {
     EXPECT_FALSE(m.files.sync(m.yield, file, "f", {}).ok());
     m.sync("f");
   };
-  EXPECT_EQ(drawn_outcomes(work), (Outcomes{"f:1_ ", "f:1a "}));
+  EXPECT_EQ(drawn_outcomes(work), (Outcomes{"f: ", "f:1_ ", "f:1a "}));
+}
+
+// Its device writes nothing.
+void fail_sync(Mounted& m, const Name& file) {
+  m.files.plan_failure({CallFailure::Kind::kSyncLosesAll, 0});
+  EXPECT_FALSE(m.files.sync(m.yield, file, "f", {}).ok());
+}
+
+TEST(FileSystem, AWriteAfterAFailedSyncSavesTheRestOfItsPage) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put_synced("f", std::string(100, 'a'));
+    m.files.write(file, "f", 100, std::string(1000, 'b'));
+    fail_sync(m, file);
+    m.files.write(file, "f", 1100, std::string(100, 'c'));
+    m.sync("f");
+  };
+  EXPECT_EQ(after_power_loss(work), Outcomes{"f:100a1000b100c "});
+  EXPECT_TRUE(under_posix(work).contains("f:100a924_76b100c "));
+}
+
+TEST(FileSystem, AWriteDuringAFailedSyncSavesTheRestOfItsPage) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put("f", std::string(512, 'a'));
+    m.world.tasks.spawn("append", [&](Yield&) { m.files.write(file, "f", 512, "b"); });
+    fail_sync(m, file);
+    m.sync("f");
+  };
+  EXPECT_EQ(after_power_loss(work), Outcomes{"f:512a1b "});
+}
+
+TEST(FileSystem, AWriteAfterAFailedSyncSavesNoOtherPage) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put_synced("f", std::string(4095, 'a'));
+    m.files.write(file, "f", 4095, "b");
+    fail_sync(m, file);
+    m.files.write(file, "f", 4096, "c");
+    m.sync("f");
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:4095a1_1c ", "f:4095a1b1c "}));
+}
+
+// XFS does this.
+TEST(FileSystem, NoLaterSyncSavesTheSizeOfAFailedOne) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put_synced("f", std::string(4096, 'a'));
+    m.files.write(file, "f", 4096, std::string(100, 'b'));
+    fail_sync(m, file);
+    m.sync("f");
+    m.files.sync_all(m.yield);
+    EXPECT_FALSE(m.files.needs_write_back());
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:4096a ", "f:4096a100_ ", "f:4096a100b "}));
+  EXPECT_TRUE(under_posix(work).contains("f:4096a "));
+}
+
+TEST(FileSystem, ASizeThatIsSetAfterAFailedSyncIsSavedByTheNext) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put("f", "a");
+    fail_sync(m, file);
+    m.files.resize(file, "f", 3);
+    m.sync("f");
+    m.sync("");
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:3_ ", "f:1a2_ "}));
+  EXPECT_EQ(under_posix(work), (Outcomes{"f:3_ ", "f:1a2_ "}));
+}
+
+TEST(FileSystem, AFailedSyncCommitsNoName) {
+  const auto work = [](Mounted& m) { fail_sync(m, m.put("f", "a")); };
+  EXPECT_TRUE(after_power_loss(work).contains(""));
+}
+
+TEST(FileSystem, AFailedSyncCanLeaveAnEarlierVersion) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put_synced("f", "a");
+    for (const char* bytes : {"b", "c"}) m.files.write(file, "f", 0, bytes);
+    fail_sync(m, file);
+    m.sync("f");
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1a ", "f:1b ", "f:1c "}));
+}
+
+TEST(FileSystem, WhatWasReadAfterAnEvictionIsWhatSurvives) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put_synced("f", "a");
+    m.files.write(file, "f", 0, "b");
+    fail_sync(m, file);
+    m.files.evict(file, "f");
+  };
+  EXPECT_EQ(after_power_loss(work), Outcomes{"f:1a "});
+}
+
+TEST(FileSystem, TheFirstWriteToABlockSurvivesWholeOrNotAtAll) {
+  const auto work = [](Mounted& m) {
+    m.files.write(m.put_synced("f", ""), "f", 0, std::string(1500, 'a'));
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f: ", "f:1500_ ", "f:1500a "}));
+  EXPECT_TRUE(under_posix(work).contains("f:1024a476_ "));
+}
+
+TEST(FileSystem, TheSecondWriteToANewBlockCanBeTornButNeedsTheFirst) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put("f", "");
+    m.files.resize(file, "f", 1024);
+    m.sync("f");
+    m.files.write(file, "f", 512, std::string(512, 'a'));
+    m.files.write(file, "f", 0, std::string(1024, 'b'));
+  };
+  EXPECT_EQ(after_power_loss(work),
+            (Outcomes{"f:1024_ ", "f:512_512a ", "f:512_512b ", "f:512b512a ", "f:1024b "}));
+}
+
+TEST(FileSystem, ANewBlockIsNotTornIfItsTruncationIsLost) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put_synced("f", "");
+    m.files.write(file, "f", 0, std::string(600, 'a'));
+    m.files.resize(file, "f", 0);
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f: ", "f:600_ ", "f:600a "}));
+}
+
+TEST(FileSystem, APunchedBlockIsNotTorn) {
+  const auto work = [](Mounted& m) {
+    m.files.punch(m.put_synced("f", std::string(4097, 'a')), "f", 0, 4096);
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:4097a ", "f:4096_1a "}));
 }
 
 TEST(FileSystem, UnderPosixTheEntriesOfARenamedFolderNeedItsOwnSync) {
@@ -392,9 +518,18 @@ TEST(CrashCases, AnAppendIsCutTornAndHollowed) {
   const auto work = [](Mounted& m) {
     m.files.write(m.put_synced("f", std::string(3584, 'a')), "f", 3584, std::string(1536, 'b'));
   };
-  EXPECT_EQ(listed_outcomes(work),
-            (Outcomes{"f:3584a ", "f:3584a1536_ ", "f:3584a512b ", "f:3584a512b1024_ ",
-                      "f:3584a512_1024b ", "f:3584a1024b512_ ", "f:3584a1536b "}));
+  Outcomes outcomes = {"f:3584a ",          "f:3584a1536_ ",     "f:3584a512b ",
+                       "f:3584a512b1024_ ", "f:3584a512_1024b ", "f:3584a1536b "};
+  EXPECT_EQ(listed_outcomes(work), outcomes);
+  outcomes.insert("f:3584a1024b512_ ");  // torn within a new block
+  EXPECT_EQ(listed_outcomes(work, FileSystemRules::kPosix), outcomes);
+}
+
+TEST(CrashCases, AnAppendWithinAnOldBlockIsTorn) {
+  const auto work = [](Mounted& m) {
+    m.files.write(m.put_synced("f", "a"), "f", 1, std::string(1023, 'b'));
+  };
+  EXPECT_TRUE(listed_outcomes(work).contains("f:1a511b512_ "));
 }
 
 TEST(CrashCases, UnderPosixOneNameIsLostAlone) {

@@ -116,6 +116,8 @@ class Inode {
                  bool leaves_doubt = false);
   // Makes the lost sectors dirty in the pages of [from, to).
   void dirty_lost(std::uint64_t from, std::uint64_t to);
+  // The dirty ones of these sectors reach the platter without a sync of this file, and stay dirty.
+  void save_sectors(std::uint64_t page, std::uint8_t sectors);
 
   // What a failed sync forgot leaves the cache, so that the next read finds what the disk holds.
   void evict_lost();

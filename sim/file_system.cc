@@ -125,7 +125,8 @@ void FileSystem::rename(const std::string& from, const std::string& to, bool is_
 }
 
 void FileSystem::write(const Name& file, std::string_view path, std::uint64_t offset,
-                       BytesView bytes, bool is_mapped) {
+                       BytesView bytes, WriteMode mode) {
+  const bool is_mapped = mode == WriteMode::kMapped;
   if (observer_ && !is_mapped) {
     const auto last = file.file->pages().find((offset + bytes.size() - 1) / kPageBytes);
     const bool allocates = last == file.file->pages().end() || last->second.cached == nullptr;
@@ -134,8 +135,7 @@ void FileSystem::write(const Name& file, std::string_view path, std::uint64_t of
   }
   journal_.note_write(state_, file, offset, offset + bytes.size(), is_mapped);
   if (!disk_.damage_write(*file.file, offset, bytes)) file.file->write(offset, bytes);
-  // Linux writes whole blocks, also if a failed sync has left the rest of this one unwritten.
-  if (journal_.is_ordered() && !bytes.empty()) file.file->dirty_lost(offset, offset + bytes.size());
+  if (!bytes.empty()) journal_.finish_write(file, offset, offset + bytes.size(), mode);
   disk_.tell(disk_records::kWrite, name_in_trace(path), offset, bytes.size(), hash_bytes(bytes));
   crash_if_armed();
 }
@@ -167,6 +167,7 @@ void FileSystem::punch(const Name& file, std::string_view path, std::uint64_t fr
   if (from >= to) return;
   announce({Kind::kWrite, std::string(path), "", file.file->id(), from, to - from});
   journal_.note_size(state_, file, to);
+  journal_.forget_direct_writes(file, from, to);
   file.file->clear(from, to);
   disk_.tell(kPunch, name_in_trace(path), from, to - from);
   crash_if_armed();
@@ -236,9 +237,12 @@ Status FileSystem::sync(Yield& yield, const Name& file, const std::string& path,
     point = journal_.begin_sync(*inode, scope.from, scope.to);
     last = std::max(last, journal_.needed_for_data(*inode, point));
   }
+  const std::uint64_t direct_writes = journal_.count_direct_writes();
   const auto store = [&](const std::function<void()>& write) {
     commit(file, path, is_data_only, last);
     if (inode == nullptr) return;
+    // The sync of a range may be that of a direct write, which needs no flush of the device.
+    if (scope.to >= INT64_MAX) journal_.flush_device(direct_writes);
     write();
     // A cut during the sync has taken over its pages and its size.
     if (journal_.is_ordered()) journal_.commit(state_, journal_.last_cut_of(*inode));

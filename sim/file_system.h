@@ -11,6 +11,7 @@
 #include "nodes/world/world.h"
 #include "sim/disk_state.h"
 #include "sim/file_call.h"
+#include "sim/journal.h"
 
 namespace plumbline::sim {
 
@@ -61,7 +62,7 @@ class FileSystem {
 
   // From here on, `path` only names the file in the trace.
   void write(const Name& file, std::string_view path, std::uint64_t offset, BytesView bytes,
-             bool is_mapped = false);
+             WriteMode mode = WriteMode::kBuffered);
   // Before the mapped writes that one look at a mapping has found. They count as one call.
   void announce_stores(const Name& file, const std::string& path) const;
   void resize(const Name& file, std::string_view path, std::uint64_t size);

@@ -166,8 +166,18 @@ void Inode::clear(std::uint64_t from, std::uint64_t to) {
        from < to && one != slots_.end() && one->first * kPageBytes < to; ++one) {
     const std::uint64_t at = std::max(from, one->first * kPageBytes);
     const std::uint64_t end = std::min(to, (one->first + 1) * kPageBytes);
-    if (one->second.cached != nullptr) write(at, BytesView(kZeros.data(), end - at));
-    if (at % kPageBytes == 0 && (end - at == kPageBytes || end == size_)) one->second.cached = {};
+    Slot& slot = one->second;
+    // To XFS, a new block whose write has failed has only zeros, so it writes none there.
+    const bool is_in_doubt = slot.dirty == 0 && !slot.overwritten.empty();
+    const std::uint8_t lost = is_in_doubt && slot.durable == nullptr ? slot.lost : 0;
+    if (slot.cached != nullptr) write(at, BytesView(kZeros.data(), end - at));
+    for (std::uint64_t i = 0; i < kSectorsPerPage && lost != 0; ++i) {
+      if ((lost & slot.dirty & bit_of(i)) != 0)
+        note_overwritten(slot, one->first * kSectorsPerPage + i);
+    }
+    slot.dirty = static_cast<std::uint8_t>(slot.dirty & ~lost);
+    slot.lost |= lost;
+    if (at % kPageBytes == 0 && (end - at == kPageBytes || end == size_)) slot.cached = {};
   }
 }
 
@@ -359,6 +369,14 @@ void Inode::dirty_lost(std::uint64_t from, std::uint64_t to) {
     dirty_from_ = std::min(dirty_from_, one->first);
     dirty_to_ = std::max(dirty_to_, one->first + 1);
   }
+}
+
+void Inode::save_sectors(std::uint64_t page, std::uint8_t sectors) {
+  Slot& slot = slots_.at(page);
+  sectors &= slot.dirty;
+  make_durable(slot, sectors, slot.cached);
+  std::erase_if(slot.overwritten,
+                [sectors](const Version& one) { return (sectors & bit_of(one.sector)) != 0; });
 }
 
 bool Inode::has_lost() const {

@@ -91,8 +91,11 @@ void Journal::cut(DiskState& disk, const Name& file, std::string path, std::uint
 
 void Journal::note_failure(const Name& file, const Inode::SyncPoint& point) {
   File& one = unsynced(file);
-  one.promised_size = size_after_commit(*file.file);
+  one.failed_size = FailedSize{size_after_commit(*file.file)};
   const Inode::Pages& pages = file.file->pages();
+  for (const auto& [number, slot] : pages) {
+    if (slot.dirty != 0) one.failed_size->written = (number + 1) * kPageBytes;
+  }
   for (const Inode::SyncPoint::Covered& covered : point.pages) {
     // ext4 can make a block readable although its write has failed.
     if (one.new_pages.contains(covered.page)) one.new_pages.at(covered.page).sectors = 0;
@@ -103,17 +106,61 @@ void Journal::note_failure(const Name& file, const Inode::SyncPoint& point) {
 }
 
 void Journal::note_resize(const Name& file) {
-  if (files_.contains(file.file->id())) unsynced(file).promised_size.reset();
+  if (!files_.contains(file.file->id())) return;
+  unsynced(file).failed_size.reset();
+  unsynced(file).direct_pages.clear();
+}
+
+void Journal::forget_direct_writes(const Name& file, std::uint64_t from, std::uint64_t to) {
+  auto& pages = unsynced(file).direct_pages;
+  pages.erase(pages.lower_bound(from / kPageBytes), pages.upper_bound((to - 1) / kPageBytes));
+}
+
+void Journal::finish_write(const Name& file, std::uint64_t from, std::uint64_t to, WriteMode mode) {
+  File& one = unsynced(file);
+  Inode& inode = *file.file;
+  const bool is_direct = mode == WriteMode::kDirect;
+  if (one.failed_size) {
+    const std::uint64_t end = is_direct ? to : next_border(to - 1);
+    one.failed_size->written = std::max(one.failed_size->written, end);
+  }
+  if (!is_ordered()) return;
+  if (!is_direct) {
+    forget_direct_writes(file, from, to);
+    return inode.dirty_lost(from, to);  // Linux writes whole pages
+  }
+  // Any other write is readable only after a commit of the journal.
+  if (to > inode.durable_size() || last_cut_of(inode) != 0) return;
+  ++direct_writes_;
+  for (auto page = inode.pages().lower_bound(from / kPageBytes);
+       page != inode.pages().end() && page->first * kPageBytes < to; ++page) {
+    if (page->second.durable == nullptr || one.new_pages.contains(page->first)) continue;
+    DirectPage& direct = one.direct_pages[page->first];
+    direct.sectors |= sectors_in(page->first, from, to);
+    direct.last_write = direct_writes_;
+  }
+}
+
+void Journal::flush_device(std::uint64_t count) {
+  if (count == 0) return;
+  for (auto& [id, one] : files_) {
+    for (auto next = one.direct_pages.begin(); next != one.direct_pages.end();) {
+      const auto page = next++;
+      if (page->second.last_write > count) continue;
+      one.name.file->save_sectors(page->first, page->second.sectors);
+      one.direct_pages.erase(page);
+    }
+  }
 }
 
 Inode::SyncPoint Journal::begin_sync(Inode& file, std::uint64_t from, std::uint64_t to) {
   const bool is_whole = from == 0 && to >= file.size();
   Inode::SyncPoint point = is_whole ? file.begin_sync() : file.begin_sync(from, to);
   const auto found = files_.find(file.id());
-  if (found != files_.end() && found->second.promised_size) {
-    std::uint64_t& promised = *found->second.promised_size;
+  if (found != files_.end() && found->second.failed_size) {
+    auto& [promised, written] = *found->second.failed_size;
     const std::uint64_t end = point.pages.empty() ? 0 : (point.pages.back().page + 1) * kPageBytes;
-    promised = point.size = std::min(point.size, std::max(promised, std::min(end, to)));
+    promised = point.size = std::min(point.size, std::max(promised, std::min({end, to, written})));
   }
   if (is_ordered()) point.size = std::max(point.size, size_after_commit(file));
   return point;

@@ -14,6 +14,8 @@
 
 namespace plumbline::sim {
 
+enum class WriteMode : std::uint8_t { kBuffered, kMapped, kDirect };
+
 // What a FileSystem has changed beside bytes and names, and a loss of power can still undo. It
 // belongs to the DiskState, and so outlives the processes of its node.
 //
@@ -64,9 +66,13 @@ class Journal {
   void cut(DiskState& disk, const Name& file, std::string path, std::uint64_t offset,
            std::uint64_t size);
 
-  // A sync has failed, or a call has set the size. See File::promised_size.
-  void note_failure(const Name& file, const Inode::SyncPoint& point);
   void note_resize(const Name& file);
+  // For a change of [from, to) in the page cache.
+  void forget_direct_writes(const Name& file, std::uint64_t from, std::uint64_t to);
+
+  // These two are called after the change has reached the Inode. REQUIRES: from < to.
+  void finish_write(const Name& file, std::uint64_t from, std::uint64_t to, WriteMode mode);
+  void note_failure(const Name& file, const Inode::SyncPoint& point);
 
   // Covers the pages of [from, to), and the size that such a sync makes durable.
   Inode::SyncPoint begin_sync(Inode& file, std::uint64_t from = 0, std::uint64_t to = UINT64_MAX);
@@ -83,6 +89,9 @@ class Journal {
   // Under the rules of POSIX: only those of this file's attributes.
   void commit_attributes(const Name& file, std::uint64_t last);
   void note_sync(const Inode& file, const Inode::SyncPoint& point);
+  std::uint64_t count_direct_writes() const { return direct_writes_; }
+  // Saves what the first `count` direct writes have left in the cache of the device.
+  void flush_device(std::uint64_t count);
 
   bool has_unsynced_bytes() const;
   // Makes durable what was unsynced at the last call, or everything. Returns the number of files.
@@ -103,6 +112,17 @@ class Journal {
   std::uint64_t used_bytes = 0;  // as the programs of the node see it
 
  private:
+  // The sectors of a page that direct writes have overwritten in their block.
+  struct DirectPage {
+    std::uint8_t sectors = 0;
+    std::uint64_t last_write = 0;  // counts from 1
+  };
+  // XFS raises the size on the disk only to the end of what it has written. So after a failed sync,
+  // later ones make only a part of the size durable.
+  struct FailedSize {
+    std::uint64_t promised;     // by the syncs that have begun
+    std::uint64_t written = 0;  // the end of the writes that the failure has not lost
+  };
   // A file with unsynced changes.
   struct File {
     Name name;
@@ -113,9 +133,8 @@ class Journal {
     // been that long. Both ascend together.
     std::map<std::uint64_t, std::uint64_t> sizes = {};
     NewPages new_pages = {};
-    // After a failed sync, later ones make at most this size durable. XFS raises the size on the
-    // disk only to the end of a page that it has written.
-    std::optional<std::uint64_t> promised_size = {};
+    std::map<std::uint64_t, DirectPage> direct_pages = {};  // by number
+    std::optional<FailedSize> failed_size = {};
   };
 
   File& unsynced(const Name& file);
@@ -125,6 +144,7 @@ class Journal {
   std::deque<Change> changes_;
   std::map<std::uint64_t, File> files_;  // by Inode::id()
   std::uint64_t last_at_write_back_ = 0;
+  std::uint64_t direct_writes_ = 0;
 };
 
 }  // namespace plumbline::sim

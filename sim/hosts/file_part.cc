@@ -222,7 +222,8 @@ class FilePart final : public Part {
   void on(const file_note::Write& note) {
     const auto& [name, path] = files_.at(note.id);
     report_write(path);
-    disk_.write(name, path, note.offset, note.bytes);
+    disk_.write(name, path, note.offset, note.bytes,
+                note.is_direct ? sim::WriteMode::kDirect : sim::WriteMode::kBuffered);
     note_bytes(name, note.offset, note.offset + note.bytes.size());
   }
 
@@ -232,7 +233,7 @@ class FilePart final : public Part {
     for (const file_note::Piece& piece : changed_sectors(*name.file, note.offset, note.bytes)) {
       if (!std::exchange(has_announced_stores_, true)) disk_.announce_stores(name, path);
       report_write(path);
-      disk_.write(name, path, piece.offset, piece.bytes, /*is_mapped=*/true);
+      disk_.write(name, path, piece.offset, piece.bytes, sim::WriteMode::kMapped);
       if (sim::Writers* const all = writers())
         all->note_bytes(name.file->id(), piece.offset, piece.offset + piece.bytes.size(),
                         "through a mapping");

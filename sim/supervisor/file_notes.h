@@ -78,6 +78,7 @@ struct Write {
   std::uint64_t id;
   std::int64_t offset;
   std::string bytes;
+  bool is_direct;
 };
 // A page of a mapping that may have changed.
 struct MappedPage {

@@ -474,6 +474,39 @@ TEST(FileSystem, ANewBlockIsNotTornIfItsTruncationIsLost) {
   EXPECT_EQ(after_power_loss(work), (Outcomes{"f: ", "f:600_ ", "f:600a "}));
 }
 
+// Overwrites the first sector of f twice.
+Name overwrite_directly(Mounted& m) {
+  m.put("g", "");
+  Name file = m.put_synced("f", std::string(512, 'a'));
+  for (const char letter : {'b', 'c'})
+    m.files.write(file, "f", 0, std::string(512, letter), WriteMode::kDirect);
+  return file;
+}
+
+TEST(FileSystem, TheSyncOfAnotherFileSavesADirectOverwrite) {
+  const auto work = [](Mounted& m) {
+    overwrite_directly(m);
+    m.sync("g");
+  };
+  EXPECT_EQ(after_power_loss(work), Outcomes{"f:512c g: "});
+  EXPECT_TRUE(under_posix(work).contains("f:512a g: "));
+}
+
+TEST(FileSystem, TheSyncOfAnotherFileSavesNoWriteThatItHasNotFlushed) {
+  const auto during_sync = [](Mounted& m) {
+    m.world.tasks.spawn("write", [&, file = overwrite_directly(m)](Yield&) {
+      m.files.write(file, "f", 0, std::string(512, 'd'), WriteMode::kDirect);
+    });
+    m.sync("g");
+  };
+  const auto buffered = [](Mounted& m) {
+    m.files.write(overwrite_directly(m), "f", 0, std::string(512, 'd'));
+    m.sync("g");
+  };
+  for (const Work& work : {Work(during_sync), Work(buffered)})
+    EXPECT_TRUE(all_outcomes(work, FileSystemRules::kLinux).contains("f:512c g: "));
+}
+
 TEST(FileSystem, APunchedBlockIsNotTorn) {
   const auto work = [](Mounted& m) {
     m.files.punch(m.put_synced("f", std::string(4097, 'a')), "f", 0, 4096);

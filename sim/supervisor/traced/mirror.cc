@@ -194,7 +194,7 @@ void Mirror::touch(RealFile& file) {
 void Mirror::report_write(RealFile& file, std::int64_t offset, std::string bytes) {
   if (const std::uint64_t id = id_of(file); id != 0 && !bytes.empty()) {
     space.take(*file.record, offset, offset + std::ssize(bytes));
-    send(file_note::Write{id, offset, std::move(bytes)});
+    send(file_note::Write{id, offset, std::move(bytes), has_tag(file, kDirect)});
   }
   touch(file);
 }

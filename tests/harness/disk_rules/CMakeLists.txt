@@ -1,0 +1,1 @@
+plumbline_script(disk_rules PROGRAMS)

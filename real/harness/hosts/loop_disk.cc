@@ -40,14 +40,19 @@ Result<std::unique_ptr<LoopDisk>> LoopDisk::open(const std::string& folder,
 
 Result<std::unique_ptr<LoopDisk>> LoopDisk::open(const std::string& folder,
                                                  std::filesystem::path mount_point, Format format) {
-  const std::string mkfs = "mkfs." + format.type + " -q " + format.mkfs_options + " ";
   const std::string path = folder + "/image";
   const Handle image = open_path(path, O_RDWR | O_CREAT | O_EXCL);
   if (image.get() < 0 || ::unlink(path.c_str()) != 0 || ::ftruncate(image.get(), kDiskBytes) != 0)
     return system_failure("cannot create " + path);
+  return open(image.get(), std::move(mount_point), std::move(format));
+}
+
+Result<std::unique_ptr<LoopDisk>> LoopDisk::open(int image, std::filesystem::path mount_point,
+                                                 Format format) {
+  const std::string mkfs = "mkfs." + format.type + " -q " + format.mkfs_options + " ";
   ::mkdir(mount_point.c_str(), 0755);
   std::unique_ptr<LoopDisk> disk(new LoopDisk(std::move(mount_point), std::move(format)));
-  Status done = disk->attach(image.get());
+  Status done = disk->attach(image);
   if (done) done = run_script(mkfs + disk->device_);
   if (done) done = disk->mount();
   if (!done) return done.error();
@@ -91,11 +96,12 @@ Status LoopDisk::lose_power() {
   return {};
 }
 
-Status LoopDisk::power_on() {
+Status LoopDisk::power_on(const std::function<void()>& while_unmounted) {
   // A process that another thread is starting has our open files for a moment.
   for (int tries = 500; ::umount(mount_point_.c_str()) != 0; ::usleep(10'000)) {
     if (errno != EBUSY || --tries == 0) return system_failure("cannot unmount " + device_);
   }
+  if (while_unmounted) while_unmounted();
   const Status mounted = mount();
   has_power_ = mounted.ok();
   return mounted ? set_full(is_full_) : mounted;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -23,6 +24,9 @@ class LoopDisk {
   // own.
   static Result<std::unique_ptr<LoopDisk>> open(const std::string& folder,
                                                 std::filesystem::path mount_point, Format format);
+  // Formats the open file `image`, which has its final size.
+  static Result<std::unique_ptr<LoopDisk>> open(int image, std::filesystem::path mount_point,
+                                                Format format);
   // With an ext4 that writes as little as possible by itself.
   static Result<std::unique_ptr<LoopDisk>> open(const std::string& folder,
                                                 std::filesystem::path mount_point);
@@ -34,7 +38,7 @@ class LoopDisk {
   Status lose_power();
   bool has_power() const { return has_power_; }
   // REQUIRES: no process has a file open.
-  Status power_on();
+  Status power_on(const std::function<void()>& while_unmounted = {});
   // Takes all free space, or returns it.
   Status set_full(bool is_full);
 

@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <map>
 #include <set>
 #include <sstream>
@@ -90,11 +91,25 @@ std::string Caller::perform(const Calls& calls) {
   ::umask(022);
   std::string failures;
   for (const std::string& line : calls) {
+    if (is_failing(line)) {
+      await_write_back();
+      set_errors_(true);
+    }
     errno = 0;
     if (!perform(Call(line)) && !is_of_kernel(line))
       failures += fmt::format("{}: {}\n", line, std::strerror(errno));
+    if (is_failing(line)) set_errors_(false);
   }
   return failures;
+}
+
+// Otherwise the errors could strike an earlier write-back, and a later call would report them.
+void Caller::await_write_back() {
+  ::sync_file_range(held_.get(), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE);
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(".")) {
+    if (entry.is_regular_file())
+      ::sync_file_range(open(entry.path(), O_RDONLY), 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE);
+  }
 }
 
 bool Caller::perform(const Call& call) {
@@ -142,7 +157,8 @@ bool Caller::perform(const Call& call) {
   if (verb == "sync_file_range")
     return ::sync_file_range(open(path, O_RDONLY), call.offset, call.count,
                              SYNC_FILE_RANGE_WRITE | call.bits_of(kOfRange)) == 0;
-  if (verb == "syncfs") return ::syncfs(open(".", O_RDONLY)) == 0;
+  // Since Linux 5.8 it reports an earlier failed sync once more. A host has the calls of Linux 5.0.
+  if (verb == "syncfs") return ::syncfs(open(".", O_RDONLY)) == 0 || errno == EIO;
   if (verb == "commit") return commit_journal();
   throw std::invalid_argument("there is no call " + verb + "; README.md lists the calls");
 }

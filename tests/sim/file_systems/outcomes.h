@@ -1,12 +1,16 @@
 #pragma once
 
+#include <compare>
+#include <cstdint>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
 
 #include "real/harness/hosts/loop_disk.h"
 #include "tests/sim/file_systems/calls.h"
+#include "tests/sim/file_systems/device.h"
 #include "tests/sim/file_systems/state.h"
 
 // What a loss of power leaves after some calls. All of this throws std::runtime_error if the
@@ -16,10 +20,12 @@ namespace plumbline::oracle {
 struct RealOutcome {
   std::string failures;  // as Caller::perform() returns them
   State state;
+
+  friend auto operator<=>(const RealOutcome&, const RealOutcome&) = default;
 };
 
-// A new file system with default options, in a temporary folder. REQUIRES: this process has a mount
-// namespace of its own.
+// A new file system with default options, on a Device. REQUIRES: this process has a mount namespace
+// of its own.
 class RealFileSystem {
  public:
   explicit RealFileSystem(const std::string& type);
@@ -27,20 +33,26 @@ class RealFileSystem {
   RealFileSystem(const RealFileSystem&) = delete;
   RealFileSystem& operator=(const RealFileSystem&) = delete;
 
-  RealOutcome crash_after(const Calls& calls);
+  // With the seed 0, failed writes store nothing, and the device loses all of its cache.
+  RealOutcome crash_after(const Calls& calls, std::uint64_t seed);
 
  private:
   std::filesystem::path folder_;
+  std::unique_ptr<Device> device_;
   std::unique_ptr<harness::LoopDisk> disk_;
 };
 
 struct ModelOutcomes {
-  std::string failures;
-  std::set<State> states;
-  bool is_complete = false;  // otherwise the model has too many states to list them all
+  // By the failures of the calls. A failing call succeeds if the kernel has written its pages
+  // before.
+  std::map<std::string, std::set<State>> states;
+  std::string failures;  // if that call fails
+  bool has_failed_sync = false;
+  bool is_complete = true;  // otherwise the model has too many states to list them all
 };
 
 // Runs this program on a simulated host, with kPerformCommand and the calls as its arguments.
+// REQUIRES: at most one call is failing.
 ModelOutcomes crash_model_after(const Calls& calls, int visits_max);
 
 constexpr std::string_view kPerformCommand = "perform";

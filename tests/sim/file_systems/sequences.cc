@@ -32,7 +32,7 @@ class Generator {
  public:
   explicit Generator(std::uint64_t seed) : dice_(seed) {}
 
-  Calls generate() {
+  Calls generate(bool has_failure) {
     add("mkdir d");
     names_["d"] = Kind::kFolder;
     for (const char* path : {"a", "d/b"}) {
@@ -47,18 +47,12 @@ class Generator {
     add("syncfs");
     add("close");
     // Some sequences only change names, and some only bytes, so that their calls meet.
-    const std::size_t of_names = dice_.one_of({0, 2, 2, 6}), of_bytes = 7 - of_names;
-    for (const std::size_t end = calls_.size() + 3 + dice_.below(6); calls_.size() < end;) {
-      const std::size_t kind = dice_.below(10);
-      if (kind >= of_names + of_bytes)
-        add_sync();
-      else if (kind < of_names)
-        change_name();
-      else if (dice_.below(3) == 0)
-        change_size();
-      else
-        write();
+    const std::size_t of_names = dice_.one_of({0, 2, 2, 6});
+    if (has_failure) {
+      add_calls(dice_.below(3), of_names);
+      add_failing_sync();
     }
+    add_calls(has_failure ? dice_.below(4) : 3 + dice_.below(6), of_names);
     if (dice_.below(2) == 0) add_sync();
     return calls_;
   }
@@ -72,6 +66,34 @@ class Generator {
   void add(fmt::format_string<Values...> format, Values&&... values) {
     calls_.push_back(fmt::format(format, std::forward<Values>(values)...));
     if (calls_.back().ends_with(' ')) calls_.back().pop_back();
+  }
+
+  // Of 10 calls, 3 are syncs, and `of_names` change names.
+  void add_calls(std::size_t count, std::size_t of_names) {
+    for (const std::size_t end = calls_.size() + count; calls_.size() < end;) {
+      const std::size_t kind = dice_.below(10);
+      if (kind >= 7)
+        add_sync();
+      else if (kind < of_names)
+        change_name();
+      else if (dice_.below(3) == 0)
+        change_size();
+      else
+        write();
+    }
+  }
+
+  void add_failing_sync() {
+    const std::string path = file(), range = small_range();
+    const std::size_t way = dice_.below(8);
+    const char* flag = dice_.one_of({"", " RWF_APPEND"});
+    ++writes_;
+    if (way < 1) return add("write {} {}{} RWF_DSYNC FAIL", path, range, flag);
+    add("write {} {}{}", path, range, flag);
+    if (dice_.below(2) == 0) write();
+    way < 2 ? add("msync {} 0 12288 FAIL", path)
+            : add("{} {} FAIL", dice_.one_of({"fsync", "fdatasync"}), path);
+    last_file_ = path;
   }
 
   // Empty if there is none.
@@ -279,10 +301,44 @@ std::vector<Sequence> known_sequences() {
       {after(100, "store a 0 10; msync a 0 10"), "a 644 0:b 10:a 100", true},
       {after(100, "truncate a 50; fdatasync a"), "a 644 0:a 50", true},
       {after(100, "unlink a; mkdir d; fsync ."), "d/ 755", true},
+      // The device has a cache, and a direct write does not flush it.
+      {.calls = after(1024, "write a 0 512 O_DIRECT"),
+       .known = "a 644 0:a 1024",
+       .must_show = true},
+      // The sync of another file does.
+      {after(1024, "create b; syncfs; write a 0 512 O_DIRECT; write b 0 10; fsync b"),
+       "a 644 0:b 512:a 1024; b 644 0:c 10", true},
+      // The first write to a block is whole, in an append, a hole, or space from fallocate.
+      {.calls = after(4096, "write a 4096 1500"), .impossible = "a 644 0:a 4096:b 5120:0 5596"},
+      {.calls = after(0, "truncate a 2000; syncfs; write a 0 1024"),
+       .impossible = "a 644 0:b 512:0 2000"},
+      {.calls = after(0, "fallocate a 0 4096; syncfs; write a 0 1024 O_DIRECT"),
+       .impossible = "a 644 0:b 512:0 4096"},
+      // So is a hole that is punched.
+      {.calls = after(4200, "fallocate a 0 4096 PUNCH_HOLE"), .impossible = "a 644 0:0 512:a 4200"},
+      // After a failed sync, a write saves the rest of its page.
+      {after(100, "write a 100 1000; fsync a FAIL; write a 1100 100; fsync a"),
+       "a 644 0:a 100:b 1100:c 1200", true},
+      // A second sync saves neither the bytes of a failed one nor, on XFS, its size.
+      {.calls = after(4096, "write a 4096 100; fsync a FAIL; fsync a"),
+       .known = "a 644 0:a 4096",
+       .must_show = true},
+      // Nor does a direct write to their page, or zeros in a new block.
+      {after(1024, "write a 0 10; fsync a FAIL; write a 512 512 O_DIRECT; fsync a"),
+       "a 644 0:a 512:c 1024"},
+      {after(0, "write a 0 100; fsync a FAIL; fallocate a 30 40 PUNCH_HOLE; fsync a"), "a 644 0"},
+      {after(0, "write a 0 100; fsync a FAIL; truncate a 50; fsync a"), "a 644 0:0 50"},
+      // A failed sync commits no name.
+      {after(100, "create b; write b 0 100; fsync b FAIL"), "a 644 0:a 100"},
+      // It leaves the version that the kernel has written before.
+      {after(100, "write a 0 10; ~sync_file_range a 0 0 WAIT; write a 0 20; fsync a FAIL; fsync a"),
+       "a 644 0:b 10:a 100"},
   };
 }
 
-Calls generate_calls(std::uint64_t seed) { return Generator(seed).generate(); }
+Calls generate_calls(std::uint64_t seed) { return Generator(seed).generate(false); }
+
+Calls generate_failing_calls(std::uint64_t seed) { return Generator(seed).generate(true); }
 
 Calls add_kernel_calls(const Calls& calls, std::uint64_t seed) {
   Dice dice(seed);

@@ -40,7 +40,7 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
 
 // In the new process. Seeds ignore signals and limit their memory, which a program must not
 // inherit.
-[[noreturn]] void execute(const scenarios::ProgramSpec& program) {
+[[noreturn]] void execute(const scenarios::ProgramSpec& program, const std::string& records) {
   ::setsid();
   for (int number = 1; number < NSIG; ++number) ::signal(number, SIG_DFL);
   rlimit limit{};
@@ -70,7 +70,7 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
   const std::string& folder = view.moves() ? program.shown_as : program.folder;
   // The supervisor refuses the changes of the other nodes.
   if ((!view.moves() || real::enter_view(view)) &&
-      (!program.lockstep || real::make_files_read_only()) && ::chdir(folder.c_str()) == 0)
+      (!program.lockstep || real::make_files_read_only(records)) && ::chdir(folder.c_str()) == 0)
     ::execvp(words[0].c_str(), pointers_to(words).data());
   const std::string reason = std::strerror(errno);
   const Json stopped = {{"stopped", "cannot-start"}, {"text", words[0] + ": " + reason}};
@@ -149,7 +149,7 @@ Child::Child(const scenarios::ProgramSpec& program) : is_supervised_(!program.lo
     real::close_from(3);
     if (records_)
       ::dup2(::open(records_->path().c_str(), O_PATH | O_CLOEXEC), kDescriptorOfRecords);
-    execute(program);
+    execute(program, records_ ? records_->path() : "");
   }
   close_end(output_[1]);
   close_end(log_[1]);

@@ -9,9 +9,10 @@
 #include <chrono>
 #include <cstddef>
 
-extern "C" void* malloc(std::size_t size) noexcept {
+namespace {
+
+void* allocate(void* (*next)(std::size_t), std::size_t size) {
   constexpr unsigned kAsksEvery = 1'000;
-  static auto* const next = reinterpret_cast<void* (*)(std::size_t)>(::dlsym(RTLD_NEXT, "malloc"));
   [[gnu::tls_model("initial-exec")]] static thread_local unsigned calls = 0;
   if (++calls % kAsksEvery == 0) {
     timespec time{};
@@ -19,6 +20,22 @@ extern "C" void* malloc(std::size_t size) noexcept {
     static_cast<void>(::getrandom(&time, sizeof time, 0) + ::sched_getcpu());
     static_cast<void>(std::chrono::steady_clock::now());  // through the C++ library
   }
-  void* volatile const block = next(size);  // no tail call, so this function stays on the stack
-  return block;
+  return next(size);
+}
+
+auto* find_next(const char* name) {
+  return reinterpret_cast<void* (*)(std::size_t)>(::dlsym(RTLD_NEXT, name));
+}
+
+}  // namespace
+
+extern "C" void* malloc(std::size_t size) noexcept {
+  static auto* const next = find_next("malloc");
+  return allocate(next, size);
+}
+
+// The one of jemalloc does not call malloc.
+void* operator new(std::size_t size) {
+  static auto* const next = find_next("_Znwm");
+  return allocate(next, size);
 }

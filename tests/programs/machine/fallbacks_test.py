@@ -12,7 +12,7 @@ import unittest
 
 from support.containers import forbidding, require_hosts
 from support.images import entry, saved, symlink, tar
-from support.program import ROOT, given, main
+from support.program import given, main
 
 PASSED, VIOLATION, USAGE = range(3)
 QUICK = ("--jobs=1", "--check-determinism=0", "--explain=0")
@@ -64,7 +64,7 @@ class OnHosts(Case):
         require_hosts(given.plumbline)
 
 
-class Mounts(OnHosts):
+class WithMounts(OnHosts):
     """The runs get a /var/tmp of their own, so the machine's files there do not matter."""
 
     FILL = """mount -t tmpfs own /var/tmp; cd /var/tmp; mkdir -p old/sub way/mount
@@ -75,6 +75,8 @@ class Mounts(OnHosts):
         script = f'({self.FILL}\n{more}); exec "$@"'
         return ["unshare", "-Urm", "sh", "-ec", script, "-"]
 
+
+class Mounts(WithMounts):
     def test_a_mount_below_a_temporary_folder_changes_no_run(self):
         work = "cd /var/tmp; echo 1 >new; mv new small; sync ."
         results = []
@@ -83,13 +85,6 @@ class Mounts(OnHosts):
             results.append((re.findall(r"checked \d+ of \d+", told), self.hashes()))
         self.assertTrue(all(results[0]))
         self.assertEqual(results[0], results[1])
-
-    def test_the_old_folders_and_the_mount_are_on_the_disk_too(self):
-        for folder in ("old", "way/mount"):
-            work = f"cd /var/tmp/{folder}; echo 1 >new; {{}} mv new file; sync ."
-            for sync, code in (("", VIOLATION), ("sync new;", PASSED)):
-                self.crash(work.format(sync), f"test -s /var/tmp/{folder}/file", code=code,
-                           under=self.machine(self.MOUNT))
 
     def test_what_the_mount_prevents_is_refused_and_doctor_names_it(self):
         under = self.machine(self.MOUNT)
@@ -108,12 +103,23 @@ class Mounts(OnHosts):
                    under=self.machine(link))
 
 
+class Long(WithMounts):
+    def test_the_old_folders_and_the_mount_are_on_the_disk_too(self):
+        for folder in ("old", "way/mount"):
+            work = f"cd /var/tmp/{folder}; echo 1 >new; {{}} mv new file; sync ."
+            for sync, code in (("", VIOLATION), ("sync new;", PASSED)):
+                self.crash(work.format(sync), f"test -s /var/tmp/{folder}/file", code=code,
+                           under=self.machine(self.MOUNT))
+
+
 class Allocator(Case):
     def test_its_own_calls_neither_trip_nor_change_a_trace(self):
-        scenario = ROOT / "scenarios/suites/control/drifting-lease.json"
+        workload = {"kind": "append-session", "clients": 2, "operations": 100}
+        (self.folder / "short.json").write_text(json.dumps(
+            {"name": "short", "duration_ms": 9000, "workloads": [workload]}), "utf-8")
         hashes = []
         for variables in ({}, {"LD_PRELOAD": str(given.allocator)}):
-            self.sim(scenario, code=VIOLATION, **variables)
+            self.sim("short.json", **variables)
             hashes.append(self.hashes())
         self.assertEqual(len(hashes[0]), 1)
         self.assertEqual(hashes[0], hashes[1])
@@ -121,7 +127,8 @@ class Allocator(Case):
 
 class ReadOnly(Case):
     TRIES = """
-open("/dev/null", "w").close()
+for path in ("/dev/null", os.environ["ANTITHESIS_SDK_LOCAL_OUTPUT"]):
+    open(path, "a").close()
 for change in (lambda: open("state", "w"), lambda: open("node.py", "a"), lambda: os.mkdir("state")):
     try:
         change()

@@ -6,6 +6,7 @@
 #include "nodes/base/hash.h"
 #include "sim/runtime.h"
 #include "sim/stream_port.h"
+#include "sim/text_mask.h"
 
 namespace plumbline::sim {
 namespace {
@@ -305,7 +306,7 @@ void Connections::chunk_arrived(Connection& connection, int side, BytesView byte
   if (end.broken) return;
   const Machine& machine = *machines_[end.owner.machine];
   engine_.tell(machine.id, machine.incarnation, kChunk, connection.number,
-               static_cast<std::uint64_t>(side), bytes.size(), hash_bytes(bytes));
+               static_cast<std::uint64_t>(side), bytes.size(), hash_payload(bytes));
   const NodeId sender = machines_[connection.ends[other(side)].owner.machine]->id;
   net_.note_arrival(sender, sent_after, ticket);
   engine_.interception.note_arrival(machine.id, sender);

@@ -10,6 +10,7 @@
 #include "sim/journal.h"
 #include "sim/machine.h"
 #include "sim/runtime.h"
+#include "sim/text_mask.h"
 
 namespace plumbline::sim {
 namespace {
@@ -136,7 +137,7 @@ void FileSystem::write(const Name& file, std::string_view path, std::uint64_t of
   journal_.note_write(state_, file, offset, offset + bytes.size(), is_mapped);
   if (!disk_.damage_write(*file.file, offset, bytes)) file.file->write(offset, bytes);
   if (!bytes.empty()) journal_.finish_write(file, offset, offset + bytes.size(), mode);
-  disk_.tell(disk_records::kWrite, name_in_trace(path), offset, bytes.size(), hash_bytes(bytes));
+  disk_.tell(disk_records::kWrite, name_in_trace(path), offset, bytes.size(), hash_payload(bytes));
   crash_if_armed();
 }
 

@@ -7,6 +7,7 @@
 #include "sim/machine.h"
 #include "sim/runtime.h"
 #include "sim/simulated_code.h"
+#include "sim/text_mask.h"
 #include "sim/trace_details.h"
 
 namespace plumbline::sim {
@@ -313,7 +314,7 @@ void Net::deliver(std::uint32_t message, std::uint32_t ticket) {
   const NodeId from = stored.from;
   const Machine& to = *machines_[stored.to];
   engine_.tell(to.id, to.incarnation, kDeliver, from.value, engine_.trace.name(stored.kind),
-               hash_bytes(payload), payload.size());
+               hash_payload(payload), payload.size());
   note_arrival(from, stored.sent_after, ticket);
   engine_.interception.note_arrival(to.id, from);
   const MessageLabel label{stored.kind, stored.a, stored.b};

@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "nodes/base/hex.h"
+#include "sim/text_mask.h"
 #include "sim/trace_details.h"
 #include "sim/trace_json.h"
 
@@ -69,6 +70,11 @@ void TraceRecorder::reached(const trace::Probe& probe) {
 }
 
 std::uint64_t TraceRecorder::name(std::string_view word) {
+  // The first folder of a path on a disk is ours, and a sentence is masked already.
+  std::string path;
+  const std::size_t top = text_mask == nullptr ? std::string_view::npos : word.find_first_of("/ ");
+  if (top != std::string_view::npos && word[top] == '/')
+    word = path.append(word.substr(0, top)).append(text_mask(word.substr(top)));
   const std::uint64_t id = hash_name(word);
   std::uint64_t& seen = seen_names_[id % seen_names_.size()];
   if (seen != id) names_.try_emplace(id, word);

@@ -2,9 +2,11 @@
 
 #include <deque>
 #include <filesystem>
+#include <iterator>
 #include <utility>
 
 #include "nodes/base/for_terminal.h"
+#include "real/inputs/secrets.h"
 
 namespace plumbline::harness {
 namespace {
@@ -21,12 +23,25 @@ std::string last_output_in(std::istream&& file) {
   constexpr std::size_t kColumnsMax = 300;
   std::deque<std::string> lines;
   for (std::string line; std::getline(file, line);) {
-    if (!line.empty()) lines.push_back(line.substr(0, kColumnsMax));
+    if (!line.empty()) lines.push_back(line);
     if (lines.size() > kLinesMax) lines.pop_front();
   }
   std::string text;
-  for (const std::string& line : lines) text += "\n  | " + for_terminal(line);
+  for (const std::string& line : lines)
+    text += "\n  | " + for_terminal(real::masked(line).substr(0, kColumnsMax));
   return text;
+}
+
+void LogTail::mask_logs() const {
+  if (real::secrets_in_use().empty()) return;
+  std::error_code failed;
+  for (const auto& entry : std::filesystem::directory_iterator(folder_, failed)) {
+    if (!entry.is_regular_file(failed) || entry.path().extension() == ".tsv") continue;
+    std::ifstream log(entry.path(), std::ios::binary);
+    const std::string text(std::istreambuf_iterator<char>(log), {});
+    if (const std::string shown = real::masked(text); shown != text)
+      std::ofstream(entry.path(), std::ios::binary) << shown;
+  }
 }
 
 void LogTail::follow(TrueTime now) {
@@ -43,7 +58,7 @@ void LogTail::follow(TrueTime now) {
       if (reader_) reader_(name, line);
       if (std::exchange(copied, copied + line.size() + 1) >= kCopiedBytesMax) continue;
       if (copied >= kCopiedBytesMax) line = "(further lines are only in " + name + ".log)";
-      lines << now.ns << '\t' << name << '\t' << line << '\n';
+      lines << now.ns << '\t' << name << '\t' << real::masked(line) << '\n';
     }
   }
 }

@@ -14,12 +14,16 @@ namespace plumbline::harness {
 class LogTail {
  public:
   explicit LogTail(std::string folder) : folder_(std::move(folder)) {}
+  LogTail(const LogTail&) = delete;
+  ~LogTail() { mask_logs(); }
   void follow(TrueTime now);
   // `reader` gets each line with the NAME of its log, also those that are not copied.
   using Reader = std::function<void(const std::string& name, const std::string& line)>;
   void set_reader(Reader reader) { reader_ = std::move(reader); }
   // From now on, a last line counts without its end.
   void note_end() { has_ended_ = true; }
+  // Real programs write their logs themselves, so these have the secrets until this rewrites them.
+  void mask_logs() const;
 
  private:
   const std::string folder_;

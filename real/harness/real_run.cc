@@ -78,9 +78,10 @@ Status RealRun::run(UniqueFunction<bool()> interrupted,
   if (const Status finished_hosts = cluster_->finish(); done) done = finished_hosts;
   logs_.note_end();
   logs_.follow(ended_);
-  if (script_ == nullptr) return done;
-  if (const auto sentence = script_->mistake()) return Error{Errc::kInvalid, *sentence};
-  if (done) run_own_check();
+  if (const auto sentence = script_ == nullptr ? std::nullopt : script_->mistake())
+    return Error{Errc::kInvalid, *sentence};
+  if (script_ != nullptr && done) run_own_check();
+  logs_.mask_logs();  // before the report reads them
   return done;
 }
 

@@ -11,6 +11,7 @@
 #include "scenarios/run/assertion_verdict.h"
 #include "scenarios/run/check_options.h"
 #include "scenarios/run/first_writes.h"
+#include "scenarios/run/run_inputs.h"
 
 namespace plumbline::harness {
 
@@ -20,7 +21,7 @@ using scenarios::RunVerdict;
 RunResult RealRun::judge() const {
   RunResult result;
   result.ended = ended_;
-  result.history = cluster_->recorder().history();
+  result.history = scenarios::masked_history(scenario_, cluster_->recorder().history());
   result.fault_periods = cluster_->evident_periods();
   result.unused_overrides = cluster_->random().unused_overrides();
   scenarios::add_tallies(result, result.history, *nemesis_);

@@ -5,38 +5,57 @@
 #include <array>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <set>
 
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "real/inputs/folder_view.h"
+#include "real/inputs/secrets.h"
 
 namespace plumbline::real {
 namespace {
 
 // A larger file counts by its size and its time, because a program may read only a little of it.
 constexpr off_t kHashedBytesMax = 256 << 20;
+constexpr off_t kChunkBytes = 64 << 10;
 
 std::uint64_t hash_content(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
-  std::string chunk(64 << 10, '\0');
+  std::string chunk(kChunkBytes, '\0');
   std::uint64_t hash = 0;
   while (const std::streamsize size = file.read(chunk.data(), std::ssize(chunk)).gcount())
     hash = hash_bytes({chunk.data(), static_cast<std::size_t>(size)}, hash);
   return hash == 0 ? hash_bytes("") : hash;
 }
 
+// A file such as .env has the secrets too, and its hash would let a reader try passwords.
+std::uint64_t hash_masked_content(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  return hash_bytes(masked(std::string(std::istreambuf_iterator<char>(file), {})));
+}
+
+// Returns 0 unless the file is searched for secrets. Runtimes have many files, and no secret.
+std::uint64_t hash_of_secrets_for(const std::string& path, const struct stat& status) {
+  if (status.st_size > kChunkBytes || path.starts_with("/usr/") || path.starts_with("/lib"))
+    return 0;
+  std::uint64_t hash = 0;
+  for (const std::string& one : secrets_in_use().variables()) hash = hash_bytes(one, hash);
+  return hash;
+}
+
 std::uint64_t hash_file(const std::string& path, const struct stat& status) {
   if (status.st_size > kHashedBytesMax)
     return combine(combine(mix(status.st_size), status.st_mtim.tv_sec), status.st_mtim.tv_nsec);
   // No program can set the time of the last change. The process of a seed inherits this table.
-  using Version = std::array<std::uint64_t, 5>;
+  using Version = std::array<std::uint64_t, 6>;
+  const std::uint64_t secrets = hash_of_secrets_for(path, status);
   static std::map<Version, std::uint64_t> known;
   const auto [entry, is_new] =
       known.try_emplace({status.st_dev, status.st_ino, static_cast<std::uint64_t>(status.st_size),
                          static_cast<std::uint64_t>(status.st_ctim.tv_sec),
-                         static_cast<std::uint64_t>(status.st_ctim.tv_nsec)});
-  if (is_new) entry->second = hash_content(path);
+                         static_cast<std::uint64_t>(status.st_ctim.tv_nsec), secrets});
+  if (is_new) entry->second = secrets == 0 ? hash_content(path) : hash_masked_content(path);
   return entry->second;
 }
 

@@ -3,15 +3,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <cstdlib>
-#include <cstring>
 #include <iterator>
 #include <map>
 #include <sstream>
 
-#include "nodes/base/for_terminal.h"
 #include "nodes/base/hash.h"
 
 namespace plumbline::real {
@@ -54,28 +51,12 @@ bool is_of_session(const std::string& name) {
          std::ranges::none_of(name, [](char c) { return std::isupper(c & 0xff) != 0; });
 }
 
-bool is_secret(const std::string& name, const std::string& value) {
-  constexpr std::array kSecrets = {"PASS", "PWD", "SECRET", "TOKEN", "KEY", "AUTH", "CRED"};
-  // As in a URL with a password, but not in /opt/python@3.
-  const bool has_login =
-      value.find('@') != std::string::npos && !(locates_runtime(name) && value.starts_with('/'));
-  return has_login || (name.starts_with("BUNDLE_") && name.find("__") != std::string::npos) ||
-         std::ranges::any_of(kSecrets, [&](const char* part) {
-           return ::strcasestr(name.c_str(), part) != nullptr;
-         });
-}
-
-bool is_recordable(const std::string& variable) {
-  const std::string name = name_of_variable(variable);
-  return !is_secret(name, variable.substr(std::min(variable.size(), name.size() + 1))) &&
-         for_terminal(variable) == variable;
-}
-
-void add_variables(const std::vector<std::string>& variables, Inputs& inputs) {
-  for (const std::string& one : variables) {
-    inputs["the variable " + name_of_variable(one)] =
-        is_recordable(one) ? hash_bytes(one) : kHiddenInput;
-  }
+void add_variables(const std::vector<std::string>& variables, const Secrets& secrets,
+                   Inputs& inputs) {
+  for (const std::string& one : variables)
+    inputs["the variable " + name_of_variable(one)] = hash_bytes(one);
+  for (const std::string& one : secrets.variables())
+    inputs["the variable " + name_of_variable(one)] = kHiddenInput;
 }
 
 std::set<std::string> words_in(std::string text, std::string_view others) {

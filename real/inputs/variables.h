@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "real/inputs/inputs.h"
+#include "real/inputs/secrets.h"
 
 // The environment variables of a program, each as NAME=VALUE.
 namespace plumbline::real {
@@ -24,12 +25,10 @@ std::vector<std::string> overridden(const std::vector<std::string>& variables,
 bool locates_runtime(const std::string& name);
 // Whether it describes the user's session, like TERM. Naming it does not pass it to a program.
 bool is_of_session(const std::string& name);
-// Whether the name or the value suggests that no report may show it.
-bool is_secret(const std::string& name, const std::string& value);
-// Whether the file of a run may have it.
-bool is_recordable(const std::string& variable);
 
-void add_variables(const std::vector<std::string>& variables, Inputs& inputs);
+// A secret gets no hash.
+void add_variables(const std::vector<std::string>& variables, const Secrets& secrets,
+                   Inputs& inputs);
 
 // To find the variables that a file names. A word has letters, digits and those of `others`.
 std::set<std::string> words_in(std::string text, std::string_view others);

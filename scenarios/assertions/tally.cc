@@ -6,6 +6,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/marks.h"
 #include "nodes/fiber/fiber.h"
+#include "real/inputs/secrets.h"
 #include "reports/text.h"
 #include "scenarios/run/assertion_verdict.h"
 #include "scenarios/run/identity.h"
@@ -54,32 +55,43 @@ std::string name_of_event(const Record& record) {
                                                     : "a malformed record";
 }
 
+// A masked line might have another meaning, so the record is parsed first.
+Record masked_record(Record record) {
+  if (auto* const assertion = std::get_if<Assertion>(&record)) {
+    for (std::string* const text : {&assertion->id, &assertion->location, &assertion->details})
+      *text = real::masked(*text);
+  }
+  if (auto* const event = std::get_if<OtherEvent>(&record)) event->name = real::masked(event->name);
+  return record;
+}
+
 }  // namespace
 
 Record Tally::take(NodeId host, std::string_view line) {
-  Record record = parse_record(line);
+  Record record = masked_record(parse_record(line));
+  const std::uint64_t hash = hash_bytes(real::masked(line));
   const std::string name = simulation_->name(host);
   if (const auto* const assertion = std::get_if<Assertion>(&record)) {
-    if (count(name, *assertion, hash_bytes(line)))
+    if (count(name, *assertion, hash))
       marks::may_stall(Yield::never(), assertion->id);  // a fault may wait for it
     return record;
   }
   sim::TraceRecorder& trace = simulation_->trace();
-  simulation_->tell(kEvent, trace.name(name), trace.name(name_of_event(record)), hash_bytes(line));
+  simulation_->tell(kEvent, trace.name(name), trace.name(name_of_event(record)), hash);
   note_malformed(name, record, line);
   return record;
 }
 
 void Tally::take(const std::string& host, std::string_view line, TrueTime at) {
-  const Record record = parse_record(line);
+  const Record record = masked_record(parse_record(line));
   if (const auto* const assertion = std::get_if<Assertion>(&record)) add(host, *assertion, at, 0);
   note_malformed(host, record, line);
 }
 
 void Tally::note_malformed(const std::string& host, const Record& record, std::string_view line) {
   if (const auto* const malformed = std::get_if<Malformed>(&record)) {
-    note_doubt(host + " wrote a malformed record: " + malformed->problem +
-                   "; the line is: " + reports::plain(reports::shortened(line, kShownLettersMax)),
+    note_doubt(host + " wrote a malformed record: " + malformed->problem + "; the line is: " +
+                   reports::plain(reports::shortened(real::masked(line), kShownLettersMax)),
                may_be_failure(line));
   }
 }

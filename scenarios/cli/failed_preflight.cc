@@ -16,14 +16,14 @@ namespace {
 std::string record_preflight(const scenarios::SeedJob& job) {
   scenarios::Recording recording = job.recording();
   recording.request.trace.keep = sim::TraceMemory::Keep::kAll;
-  scenarios::order_crash_cores(recording.request, recording.directory);
+  scenarios::watch_crashes(recording.request);
   scenarios::GuardedRun run(recording.request, nullptr);
   run->run();
   run.end_capture();
   scenarios::RunResult result = run->judge();
   if (result.verdict == scenarios::RunVerdict::kPass)
     return R"({"sentence":"its second run has passed"})";
-  for (const std::string& note : scenarios::describe_crash_cores(*run))
+  for (const std::string& note : scenarios::offer_crash_cores(*run, job.replay_command()))
     result.cautions.push_back(note);
   const Status written =
       write_run_directory(recording.directory, recording.file, result, run->cluster());

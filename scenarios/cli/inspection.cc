@@ -9,6 +9,7 @@
 
 #include "nodes/base/hex.h"
 #include "real/harness/child_process.h"
+#include "real/inputs/secrets.h"
 #include "reports/text.h"
 #include "scenarios/programs/failures/inspectable.h"
 #include "sim/hosts/hosts.h"
@@ -58,16 +59,17 @@ fs::path choose_folder_of_cores(const std::string& run, const std::string& out,
 
 void add_core(const programs::Core& core, Inspected& found) {
   const programs::CoreFile& file = core.file;
+  const std::string command = real::masked(file.command);
   reports::Json json = {{"node", core.node},
                         {"at_us", core.at.ns / 1'000},
                         {"process", file.process},
-                        {"command", reports::plain(file.command)},
+                        {"command", reports::plain(command)},
                         {"threads", file.threads}};
   found.text +=
       fmt::format("core of process {} of {} at {}, with {}{}: {}\n", file.process, core.node,
                   seconds_text(core.at), reports::counted(file.threads, "thread"),
                   file.signal == 0 ? "" : fmt::format(" and the fatal signal {}", file.signal),
-                  reports::plain(reports::shortened(file.command, 80)));
+                  reports::plain(reports::shortened(command, 80)));
   if (file.signal != 0) json["signal"] = file.signal;
   if (file.error.empty()) {
     json.update({{"file", file.path},
@@ -151,13 +153,15 @@ void run_command(scenarios::SimRun& run, NodeId node, const std::string& line, I
   std::string log = log_of_node(run, node);
   log.erase(0, log.starts_with(log_before) ? log_before.size() : log.size());
 
+  const bool is_cut = output.size() == kExecOutputMax;
+  output = real::masked(output);
   reports::Json& json = found.json["exec"];
   json = {{"output", output},
           {"log", log},
           {"at_us", ended.ns / 1'000},
           {"trace_hash", hex16(simulation.trace().hash())}};
   found.text += "the output of the command:\n" + with_line_end(output);
-  if (output.size() == kExecOutputMax) found.text += "(the rest is left out)\n";
+  if (is_cut) found.text += "(the rest is left out)\n";
   if (!log.empty())
     found.text += simulation.name(node) + " logged meanwhile:\n" + with_line_end(log);
   if (missing.empty()) {

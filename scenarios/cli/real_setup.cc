@@ -9,10 +9,14 @@
 #include "real/harness/hosts/abilities.h"
 #include "real/harness/node_process.h"
 #include "real/harness/server/server_system.h"
+#include "real/inputs/harmless.h"
+#include "real/inputs/secrets.h"
 #include "reports/json_fields.h"
 #include "reports/text.h"
 #include "scenarios/cli/suite_files.h"
+#include "scenarios/cli/terminal.h"
 #include "scenarios/explore/futures.h"
+#include "scenarios/programs/settle.h"
 #include "scenarios/run/checkout.h"
 
 namespace plumbline::cli {
@@ -91,7 +95,9 @@ std::optional<scenarios::RunFile> RealSetup::adopt_simulated_run(const std::stri
         fs::exists(script, unknown) ? script.string() : program.command.front();
   if (level.empty() && !program.levels.empty()) level = program.levels.front();
   may_lose_writes = may_lose_writes || program.server->may_lose_writes;
-  for (const std::string& one : program.server->variables)
+  if (const Status complete = programs::check_secrets(program, run); !complete)
+    print_note("note: %s\n", complete.error().detail.c_str());
+  for (const std::string& one : real::with_values_of_shell(program.server->variables))
     ::setenv(one.substr(0, one.find('=')).c_str(), one.substr(one.find('=') + 1).c_str(), 0);
   scenario.program.reset();
   scenario.network = {};
@@ -114,10 +120,16 @@ Result<scenarios::Systems> RealSetup::open(const scenarios::Systems& own) {
   check.level = level;
   if (const checker::Status known = checker::check_names(check); !known)
     return Error{Errc::kInvalid, "--level: " + known.problem().reason};
+  // A foreign server inherits the whole environment.
+  const auto hide_secrets = [](const real::OwnFiles& files) {
+    real::use_secrets(real::Secrets(real::secrets_of_shell(files)));
+  };
+  if (!launch.empty()) hide_secrets({.text = launch, .commands = launch});
   if (server.empty()) return own;
   const auto file = has_targets ? harness::ServerFile::read_for_targets(server)
                                 : harness::ServerFile::read(server);
-  if (!file) return Error{Errc::kInvalid, "--server " + file.error().detail};
+  hide_secrets(file ? file->own_files() : real::OwnFiles());
+  if (!file) return Error{Errc::kInvalid, "--server " + real::masked_quotes(file.error().detail)};
   server_file = *file;
   may_lose_writes = may_lose_writes || file->declared().may_lose_writes;
   return scenarios::Systems(own.program(), {harness::server_system(*file, "")});

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "real/inputs/secrets.h"
 #include "reports/text.h"
 #include "scenarios/commands/test_reports.h"
 #include "scenarios/nemesis/nemesis.h"
@@ -260,7 +261,7 @@ crash::Finding CommandCluster::explain() const {
 
 std::map<std::string, std::string> CommandCluster::further_files() const {
   std::map<std::string, std::string> files = {{"nodes/n1.log", last_ ? last_->log : host_->log()}};
-  if (crashed_) files["printed.txt"] = printed_;
+  if (crashed_) files["printed.txt"] = real::masked(printed_);
   if (!crash_json_.empty()) files[crash::kCrashFile] = crash_json_;
   if (last_) last_->remarks.add_file(files);
   return files;

@@ -57,7 +57,7 @@ CommandHost::CommandHost(sim::Simulation& simulation, hosts::Options options, bo
   };
   options.on_record = [this, next = options.on_record](NodeId host, std::string_view line) {
     if (outcome_.objection.empty() && assertions::may_be_failure(line))
-      outcome_.objection = assertions::describe_failure(line);
+      outcome_.objection = real::masked_quotes(assertions::describe_failure(line));
     if (next) next(host, line);
   };
   options.planned_failure = [this](NodeId) { return errand_.failure; };
@@ -133,12 +133,8 @@ void CommandHost::take_output(World& world, std::string_view bytes, bool is_stdo
     finish(programs::Stopped{"hang", "it has printed 64 MiB without an end; let it print less"});
   std::string& log = outcome_.log;
   if (log.size() > 2 * kLogBytesMax) log.erase(0, log.size() - kLogBytesMax);
-  log += bytes;
-  unfinished_line_ += bytes;
-  if (const std::size_t end = unfinished_line_.rfind('\n'); end != std::string::npos) {
-    log_text(world, std::string_view(unfinished_line_).substr(0, end));
-    unfinished_line_.erase(0, end + 1);
-  }
+  const std::string lines = log_mask_.append(bytes, log);
+  if (!lines.empty()) log_text(world, real::masked(lines.substr(0, lines.size() - 1)));
 }
 
 void CommandHost::finish(std::optional<programs::Stopped> stopped) {
@@ -157,7 +153,7 @@ void CommandHost::finish(std::optional<programs::Stopped> stopped) {
       outcome_.stacks = (*hosts_)->take_stacks(kHostNode);
     simulation_.kill(kHostNode);  // which reports the last changes of mappings
     process_.reset();
-    unfinished_line_.clear();
+    log_mask_ = {};
     simulation_.tell(kEnds, simulation_.trace().name(errand_.name),
                      simulation_.trace().name(outcome_.end ? outcome_.end->text() : "no status"));
     outcome_.ended = simulation_.now();

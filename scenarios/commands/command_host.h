@@ -8,6 +8,7 @@
 
 #include "real/harness/child_process.h"
 #include "real/inputs/inputs.h"
+#include "real/inputs/secrets.h"
 #include "scenarios/programs/failures/remarks.h"
 #include "scenarios/programs/failures/stopped.h"
 #include "sim/disk_state.h"
@@ -85,7 +86,7 @@ class CommandHost {
   Errand errand_;
   std::function<void(Outcome)> on_end_;  // null once the errand ends
   Outcome outcome_;
-  std::string unfinished_line_;
+  real::LogMask log_mask_;
   sim::EventHandle limit_;
   std::unique_ptr<hosts::Process> process_;
 };

@@ -46,7 +46,7 @@ class Commands {
     const auto [found, is_new] =
         known_.try_emplace({{program.command.front(), program.server->setup, program.server->check,
                              program.folder, program.shown_as},
-                            programs::environment_of(program),
+                            program.variables,
                             scenario.duration_ms,
                             scenario.disk.file_system});
     if (is_new) {

@@ -56,7 +56,8 @@ PreparedCommand::PreparedCommand(const scenarios::Scenario& scenario)
             .folder = program.shown_as.empty() ? program.folder : program.shown_as,
             .environment = servers::variables_of_runtimes(program),
             .view = real::view_of(program.folder, program.shown_as),
-            .runs_to_an_end = true};
+            .runs_to_an_end = true,
+            .secrets = programs::secrets_of(program)};
   for (const std::string& one : hosts_.environment) {
     if (real::name_of_variable(one) != "HOST_FOLDERS") continue;
     std::istringstream words(one.substr(one.find('=') + 1));

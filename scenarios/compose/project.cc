@@ -400,6 +400,7 @@ class ProjectReader {
       const std::string name = text_in(one, "source");
       const std::string file = text_in(member(member(project_, section), name), "file");
       if (file.empty()) refuse_value(name, "has no model unless it has a `file`; put it into one");
+      if (section == "secrets") entry.secret_files.push_back(name + "=" + file);
       const std::string target = text_in(one, "target").empty() ? name : text_in(one, "target");
       add_mount({.source = file,
                  .target = (target.starts_with('/') ? "" : folder) + target,

@@ -22,6 +22,7 @@ struct Entry {
   std::optional<Words> entrypoint = {};
   std::optional<Words> command = {};
   Words unset_variables = {};
+  Words secret_files = {};  // NAME=PATH
   images::HealthCheck health_check = {};
   Duration start_interval = {};
   std::string stop_signal = {};

@@ -6,6 +6,7 @@
 #include <cctype>
 #include <string_view>
 
+#include "real/inputs/secrets.h"
 #include "reports/text.h"
 
 namespace plumbline::crash {
@@ -37,9 +38,10 @@ std::string shown_path(const std::string& path, const std::string& folder) {
                                        {"tmp", "$TMPDIR"},
                                        {"changes" + folder, "."},
                                        {"changes", ""}}) {
-    if ((path + "/").starts_with(on_disk + "/")) return shown + path.substr(on_disk.size());
+    if ((path + "/").starts_with(on_disk + "/"))
+      return shown + real::masked(path.substr(on_disk.size()));
   }
-  return path;
+  return real::masked(path);
 }
 
 const char* name_of(Kind kind) {

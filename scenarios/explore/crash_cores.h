@@ -5,13 +5,13 @@
 
 #include "scenarios/run/sim_run.h"
 
-// The core files that the second run of a failure leaves without being asked.
+// A core file has all that its process knows, and a saved run is often published. So the second run
+// of a failure only notes which cores a replay can write.
 namespace plumbline::scenarios {
 
-// Lets each fatal signal of a node leave a core in the directory of the run. It has no effect
-// without a program under the supervisor.
-void order_crash_cores(RunRequest& request, const std::string& directory);
-// After that run: how to open each core, and whether it was cut or left out.
-std::vector<std::string> describe_crash_cores(SimRun& run);
+// It has no effect without a program under the supervisor.
+void watch_crashes(RunRequest& request);
+// After that run: a note for each node that a signal has crashed. `replay` is the run's command.
+std::vector<std::string> offer_crash_cores(SimRun& run, const std::string& replay);
 
 }  // namespace plumbline::scenarios

@@ -12,7 +12,6 @@
 #include <array>
 #include <cstdio>
 #include <cstring>
-#include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <utility>
@@ -111,13 +110,14 @@ void warm_up(const RunRequest& request) {
 }
 
 // Empty if the trace cannot be written.
-std::string hash_and_events(const RunRequest& request, const std::string& trace) {
+std::string hash_and_events(const RunRequest& request, const std::string& trace,
+                            const std::string& replay) {
   SimRun run(request);
   run.run();
   Json answer{{"trace_hash", run.simulation().trace().hash()},
               {"events", run.simulation().events()}};
   if (request.scenario.program) {
-    answer["notes"] = describe_crash_cores(run);
+    answer["notes"] = offer_crash_cores(run, replay);
     RunResult result;
     if (request.scenario.has_server()) {
       result = run.judge();
@@ -134,11 +134,11 @@ std::string hash_and_events(const RunRequest& request, const std::string& trace)
 }  // namespace
 
 Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace,
-                           bool leaves_cores) {
+                           bool offers_cores) {
   Rerun rerun;
   std::vector<std::string> arguments = {"plumbline", "rerun", run_json};
   if (!trace.empty()) arguments.push_back(trace);
-  if (leaves_cores) arguments.emplace_back("--cores");
+  if (offers_cores) arguments.emplace_back("--cores");
   // The new process has a time limit of its own. That of this job would take its verdict with it.
   const bool was_waiting =
       sim::vitals != nullptr && std::exchange(sim::vitals->waits_for_children, true);
@@ -165,7 +165,7 @@ Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace
 }
 
 int rerun_main(const Systems& systems, const std::string& run_json, const std::string& trace,
-               bool leaves_cores) {
+               bool offers_cores) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::setlocale(LC_ALL, "");
   Result<RunFile> file = load_run(run_json);
@@ -181,11 +181,11 @@ int rerun_main(const Systems& systems, const std::string& run_json, const std::s
   RunRequest request = request_of(systems, *file);
   request.trace.keep =
       trace.empty() ? sim::TraceMemory::Keep::kNothing : sim::TraceMemory::Keep::kAll;
-  if (leaves_cores) order_crash_cores(request, std::filesystem::path(run_json).parent_path());
+  if (offers_cores) watch_crashes(request);
   const auto run_job = [&](bool warms_up, bool runs) {
     const auto job = [&] {
       if (warms_up && !request.scenario.program) warm_up(request);
-      return runs ? hash_and_events(request, trace) : std::string();
+      return runs ? hash_and_events(request, trace, file->replay) : std::string();
     };
     return ForkPool({}).run_all({job}).front();
   };

@@ -25,14 +25,14 @@ struct Rerun {
 };
 
 // Starts this very program again for `run_json` (a path). `trace` names a file for the complete
-// trace, "" for none. With `leaves_cores`, crashes leave core files beside `run_json`.
+// trace, "" for none. With `offers_cores`, each crash gets a note on its core file.
 Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace,
-                           bool leaves_cores = false);
+                           bool offers_cores = false);
 
 // What the new process does: main() of the hidden command `rerun`. Prints one line of JSON; returns
 // the exit code.
 int rerun_main(const Systems& systems, const std::string& run_json, const std::string& trace,
-               bool leaves_cores = false);
+               bool offers_cores = false);
 
 // In words: the first record in which two complete traces differ. Empty when they do not.
 std::string first_difference(const std::string& trace_a, const std::string& trace_b);

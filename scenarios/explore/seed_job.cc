@@ -58,7 +58,7 @@ void check_determinism(const std::string& run_json, const Scenario& scenario, Ru
   if (result.verdict == RunVerdict::kInfrastructure) return;
   const std::filesystem::path directory = std::filesystem::path(run_json).parent_path();
   const Rerun again =
-      rerun_in_new_process(run_json, "", /*leaves_cores=*/result.verdict != RunVerdict::kPass);
+      rerun_in_new_process(run_json, "", /*offers_cores=*/result.verdict != RunVerdict::kPass);
   result.cautions.insert(result.cautions.end(), again.notes.begin(), again.notes.end());
   if (again.ran && again.trace_hash == result.trace_hash && again.events == result.events) return;
   if (again.is_fault_of_machine) {

@@ -1,5 +1,7 @@
 #include "scenarios/programs/caller.h"
 
+#include "real/inputs/secrets.h"
+
 namespace plumbline::programs {
 
 // A client that has restarted must not use its former ids again.
@@ -35,8 +37,8 @@ void Caller::receive(NodeId from, BytesView line) {
 }
 
 void Caller::reject_answer(const std::string& advice) {
-  const std::string text =
-      "gave a wrong answer to " + type_ + " (" + excerpt_of(text_of(answer_)) + "); " + advice;
+  const std::string text = "gave a wrong answer to " + type_ + " (" + excerpt_of(text_of(answer_)) +
+                           "); " + real::masked_quotes(advice);
   cluster_.fail(world_, failure_of(cluster_.simulation().name(answerer_), {"protocol", text}, ""));
 }
 

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstring>
@@ -15,12 +16,14 @@
 #include "real/descriptors/close_from.h"
 #include "real/inputs/folder_view.h"
 #include "real/inputs/mounts.h"
+#include "real/inputs/secrets.h"
 #include "real/inputs/variables.h"
 #include "scenarios/programs/process_tree.h"
 #include "scenarios/programs/settle.h"
 #include "sim/simulated_code.h"
 #include "sim/supervisor/environment.h"
 #include "sim/supervisor/lines.h"
+#include "sim/supervisor/masked_stacks.h"
 
 namespace plumbline::programs {
 namespace {
@@ -127,6 +130,7 @@ class StepTimer {
 
 Child::Child(const scenarios::ProgramSpec& program) : is_supervised_(!program.lockstep) {
   const sim::OutsideScope outside;
+  real::use_secrets(secrets_of(program));
   const pid_t parent = ::getpid();
   if (program.lockstep) {
     auto folder = real::RecordFolder::create();
@@ -184,7 +188,25 @@ Step Child::step(std::string_view line) {
   is_between_steps_ = !step.stopped && output_[0] >= 0;
   read_pipe(log_[0], step.log);
   if (records_) step.records = records_->take_new();
+  if (!real::secrets_in_use().empty()) mask_step(step);
   return step;
+}
+
+// The messages stay as they are, because other programs read them.
+void Child::mask_step(Step& step) {
+  std::string log = real::take_whole_lines(unfinished_log_, std::exchange(step.log, {}));
+  if (step.stopped) log += std::exchange(unfinished_log_, {});
+  for (std::string_view rest = log; !rest.empty();) {
+    const std::string_view line = rest.substr(0, std::min(rest.find('\n'), rest.size() - 1) + 1);
+    rest.remove_prefix(line.size());
+    step.log +=
+        line.starts_with(supervisor::kNotePrefix) ? real::masked_quotes(line) : real::masked(line);
+  }
+  step.done.calls = real::masked_quotes(step.done.calls);
+  if (!step.stopped) return;
+  step.stopped->text = real::masked_quotes(step.stopped->text);
+  step.stopped->calls = real::masked_quotes(step.stopped->calls);
+  step.stopped->stacks = supervisor::masked_stacks(std::move(step.stopped->stacks));
 }
 
 frames::Stacks Child::take_stacks() {

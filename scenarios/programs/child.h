@@ -59,6 +59,7 @@ class Child {
  private:
   void transfer(std::string_view& unsent, Step& step);
   bool take_lines(Step& step);
+  void mask_step(Step& step);
   std::optional<Stopped> find_exit() const;
 
   bool is_supervised_;
@@ -72,6 +73,7 @@ class Child {
   int log_[2] = {-1, -1};
   std::string unread_;
   std::unique_ptr<real::RecordFolder> records_;  // null if the supervisor takes them
+  std::string unfinished_log_;                   // only of a program with secrets
 };
 
 }  // namespace plumbline::programs

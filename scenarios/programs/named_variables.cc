@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <sstream>
 #include <utility>
 
 #include "nodes/base/typed_text.h"
+#include "real/inputs/harmless.h"
 #include "real/inputs/variables.h"
 
 namespace plumbline::programs {
@@ -46,43 +48,59 @@ bool is_in_command(const scenarios::ProgramSpec& program, const std::string& pat
   });
 }
 
-std::vector<std::string> variables_to_pass(const scenarios::ProgramSpec& program) {
+// A replay has the recorded variables. Files of 0.6.0 do not name their secrets, so it also takes
+// each secret that the file lacks.
+void add_variables(scenarios::ProgramSpec& program, std::vector<std::string> named,
+                   const real::OwnFiles& own) {
+  std::erase_if(named,
+                [&](const auto& one) { return std::ranges::count(program.variables, one) > 0; });
+  std::vector<std::string> recorded = real::as_recorded(named, own);
+  if (!program.follows_shell) std::erase_if(recorded, std::not_fn(real::is_placeholder));
+  program.variables = program.follows_shell ? real::overridden(program.variables, recorded)
+                                            : real::overridden(recorded, program.variables);
+}
+
+std::vector<std::string> variables_to_pass() {
   std::vector<std::string> others = real::variables_of_shell();
-  std::erase_if(others, [&](const std::string& one) {
-    return is_kept_from_node(real::name_of_variable(one)) ||
-           (!program.follows_shell && real::is_recordable(one));
-  });
+  std::erase_if(others,
+                [](const auto& one) { return is_kept_from_node(real::name_of_variable(one)); });
   return others;
 }
 
-void add_variables(scenarios::ProgramSpec& program, const std::vector<std::string>& named) {
-  for (const std::string& one : named) {
-    auto& list = real::is_recordable(one) ? program.variables : program.unrecorded_variables;
-    list = real::overridden(list, {one});
-  }
+real::OwnFiles files_of_commands(const scenarios::ProgramSpec& program) {
+  std::string lines;
+  for (const std::string& word : program.command) lines += word + " ";
+  if (program.server) lines += program.server->setup + " " + program.server->check;
+  return {.text = lines, .commands = lines, .folder = program.folder};
 }
 
 }  // namespace
 
 bool add_named_variables(scenarios::ProgramSpec& program, const real::Inputs& inputs) {
-  std::vector<std::string> others = variables_to_pass(program);
+  std::vector<std::string> others = variables_to_pass();
+  real::OwnFiles own = files_of_commands(program);
   std::vector<std::string> named;
   for (const auto& [name, hash] : inputs) {
     const bool is_own = !name.starts_with('/') || is_in_command(program, name);
-    if (is_own && real::is_file(name, hash))
-      move_named(std::filesystem::path(program.folder) / name, others, named);
+    if (!is_own || !real::is_file(name, hash)) continue;
+    own.files.push_back(std::filesystem::path(program.folder) / name);
+    move_named(own.files.back(), others, named);
   }
   const scenarios::ProgramSpec before = program;
-  add_variables(program, named);
+  // The files may also show that the value of an earlier variable is harmless.
+  for (const std::string& one : real::with_values_of_shell(program.variables)) {
+    if (std::ranges::count(others, one) > 0) named.push_back(one);
+  }
+  add_variables(program, named, own);
   return program != before;
 }
 
 void add_variables_named_in(scenarios::ProgramSpec& program, const std::string& line) {
   const std::set<std::string> words = real::words_in(line, "_");
-  std::vector<std::string> named = variables_to_pass(program);
+  std::vector<std::string> named = variables_to_pass();
   std::erase_if(named,
                 [&](const auto& one) { return !words.contains(real::name_of_variable(one)); });
-  add_variables(program, named);
+  add_variables(program, named, files_of_commands(program));
 }
 
 }  // namespace plumbline::programs

@@ -9,6 +9,7 @@
 #include "scenarios/programs/fingerprint.h"
 #include "scenarios/programs/latencies.h"
 #include "scenarios/programs/program_node.h"
+#include "scenarios/run/run_inputs.h"
 #include "sim/vitals.h"
 
 namespace plumbline::programs {
@@ -154,7 +155,8 @@ void ProgramCluster::add_to(scenarios::RunResult& result) const {
 
 // After a failure, the history lacks the final reads that some checks need.
 checker::CheckResult ProgramCluster::check_history(const checker::CheckOptions&) const {
-  return failure_ ? checker::CheckResult() : check_workload(scenario(), recorder().history());
+  return failure_ ? checker::CheckResult()
+                  : check_workload(scenario(), masked_history(scenario(), recorder().history()));
 }
 
 void ProgramCluster::revise_verdict(scenarios::RunResult& result) const {

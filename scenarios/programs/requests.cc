@@ -3,6 +3,8 @@
 #include <set>
 #include <utility>
 
+#include "real/inputs/secrets.h"
+
 namespace plumbline::programs {
 namespace {
 
@@ -146,7 +148,8 @@ Operation read_error(const WorkloadInfo& workload, Operation call, const Json& b
   } else {
     call.outcome = is_definite(code) ? Outcome::kFail : Outcome::kUnknown;
     const std::string text = excerpt_of(text_in(body, "text"));
-    call.set_note("error " + std::to_string(code) + (text.empty() ? "" : ": " + text));
+    call.set_note("error " + std::to_string(code) +
+                  (text.empty() ? "" : ": " + real::masked(text)));
   }
   return call;
 }

@@ -1,5 +1,6 @@
 #include "scenarios/programs/router.h"
 
+#include "real/inputs/secrets.h"
 #include "reports/text.h"
 #include "scenarios/programs/services.h"
 #include "sim/trace_details.h"
@@ -31,7 +32,9 @@ std::string describe_body(const Json& body) {
         ", " + name + " " + text_of(value);
   }
   fields += ids;
-  return fields.empty() ? "" : "(" + reports::shortened(fields.substr(2), kShownBodyMax) + ")";
+  return fields.empty()
+             ? ""
+             : "(" + reports::shortened(real::masked(fields.substr(2)), kShownBodyMax) + ")";
 }
 
 }  // namespace

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 
 #include "nodes/base/for_terminal.h"
 #include "nodes/base/hash.h"
+#include "real/inputs/harmless.h"
+#include "real/inputs/secrets.h"
 #include "real/inputs/variables.h"
 #include "scenarios/run/checkout.h"
 #include "sim/supervisor/environment.h"
@@ -31,18 +34,23 @@ bool is_of_runtime(const std::string& variable) {
   return real::locates_runtime(real::name_of_variable(variable));
 }
 
-// The shell's variables of runtimes: those that a file may have, or the others.
-std::vector<std::string> runtimes_of_shell(bool are_recordable) {
+// The shell's variables of runtimes, as a file may have them.
+std::vector<std::string> runtimes_of_shell() {
   std::vector<std::string> variables = real::variables_of_shell();
-  std::erase_if(variables, [&](const std::string& one) {
-    return !is_of_runtime(one) || real::is_recordable(one) != are_recordable;
-  });
-  return variables;
+  std::erase_if(variables, std::not_fn(is_of_runtime));
+  return real::as_recorded(std::move(variables), {});
+}
+
+std::vector<std::string> placeholders_of(const ProgramSpec& program) {
+  std::vector<std::string> all = program.variables;
+  if (program.server) all = real::overridden(all, program.server->variables);
+  std::erase_if(all, std::not_fn(real::is_placeholder));
+  return all;
 }
 
 ProgramSpec with_runtimes_of_shell(ProgramSpec program, bool has_record) {
   if (has_record) std::erase_if(program.variables, is_of_runtime);
-  program.variables = real::overridden(runtimes_of_shell(true), program.variables);
+  program.variables = real::overridden(runtimes_of_shell(), program.variables);
   return program;
 }
 
@@ -50,7 +58,8 @@ ProgramSpec with_runtimes_of_shell(ProgramSpec program, bool has_record) {
 std::vector<std::string> files_in_folder(const ProgramSpec& program, const real::Inputs& inputs) {
   std::vector<std::string> files;
   for (const auto& [name, hash] : inputs) {
-    if (!name.starts_with('/') && real::is_file(name, hash) && for_terminal(name) == name)
+    if (!name.starts_with('/') && real::is_file(name, hash) &&
+        for_terminal(real::masked(name)) == name)
       files.push_back(std::filesystem::path(name).lexically_normal());
   }
   std::ranges::sort(files);
@@ -80,6 +89,23 @@ bool is_in_containers(const ProgramSpec& program) {
 
 }  // namespace
 
+Status check_secrets(const ProgramSpec& program, std::string_view origin) {
+  std::string missing;
+  for (const std::string& one : placeholders_of(program)) {
+    if (!is_of_runtime(one) && real::with_values_of_shell({one}).empty())
+      missing += (missing.empty() ? "" : ", ") + for_terminal(real::name_of_variable(one));
+  }
+  if (missing.empty()) return {};
+  return Error{Errc::kInvalid,
+               std::string(origin) + ": your shell lacks " + missing +
+                   "; values that may be secret are not saved, so export each of these variables"};
+}
+
+real::Secrets secrets_of(const ProgramSpec& program) {
+  std::vector<std::string> secrets = real::with_values_of_shell(placeholders_of(program));
+  return real::Secrets(real::secrets_among(std::move(secrets), {}));
+}
+
 Status settle_program(ProgramSpec& program, std::string_view origin, const TryProgram& try_out) {
   const auto tried = [&](ProgramSpec candidate) {
     Trial trial = try_out(candidate);
@@ -88,7 +114,11 @@ Status settle_program(ProgramSpec& program, std::string_view origin, const TryPr
   const bool has_record = std::ranges::any_of(
       program.variables, [](const std::string& one) { return one.starts_with("PATH="); });
   program.follows_shell = program.follows_shell || !has_record;
-  program.unrecorded_variables = runtimes_of_shell(false);
+  if (Status complete = check_secrets(program, origin); !complete) return complete;
+  // The secrets of runtimes, such as the login at a server of packages, belong to the machine.
+  for (const std::string& one : runtimes_of_shell()) {
+    if (real::is_placeholder(one)) program.variables = real::overridden({one}, program.variables);
+  }
   const std::string folder = scenarios::choose_folder(program, origin);
   const ProgramSpec here = scenarios::in_folder(program, folder);
   if (is_in_containers(program)) return adopt(tried(here), program);
@@ -117,14 +147,13 @@ Status settle_program(ProgramSpec& program, std::string_view origin, const TryPr
 }
 
 std::vector<std::string> environment_of(const ProgramSpec& program) {
-  return real::overridden(real::overridden(fixed_variables(), program.unrecorded_variables),
-                          program.variables);
+  return real::overridden(fixed_variables(), real::with_values_of_shell(program.variables));
 }
 
 real::Inputs settings_of(const ProgramSpec& program) {
   real::Inputs inputs = facts_of_machine();
   if (is_in_containers(program)) return inputs;
-  real::add_variables(environment_of(program), inputs);
+  real::add_variables(environment_of(program), secrets_of(program), inputs);
   for (std::uint64_t& hash = inputs["the command"]; const std::string& word : program.command)
     hash = hash_bytes(word, hash);
   inputs["the working directory"] =

@@ -7,6 +7,7 @@
 
 #include "nodes/base/result.h"
 #include "real/inputs/inputs.h"
+#include "real/inputs/secrets.h"
 #include "scenarios/spec/scenario.h"
 
 namespace plumbline::programs {
@@ -26,7 +27,12 @@ using TryProgram = std::function<Trial(scenarios::ProgramSpec&)>;
 Status settle_program(scenarios::ProgramSpec& program, std::string_view origin,
                       const TryProgram& try_out);
 
-// All variables of a settled program, sorted.
+// A file has NAME=${NAME} for each secret of its program, and the shell has the value. Without one,
+// the run would test something else. Errors: kInvalid, which names those that the shell lacks.
+Status check_secrets(const scenarios::ProgramSpec& program, std::string_view origin);
+real::Secrets secrets_of(const scenarios::ProgramSpec& program);
+
+// All variables of a settled program, sorted, with the values of its secrets.
 std::vector<std::string> environment_of(const scenarios::ProgramSpec& program);
 // The inputs that are no paths: its command, its variables, and the facts of the machine.
 real::Inputs settings_of(const scenarios::ProgramSpec& program);

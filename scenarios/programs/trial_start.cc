@@ -76,9 +76,8 @@ Trial start_once(const scenarios::Scenario& scenario) {
   const scenarios::ProgramSpec& program = *scenario.program;
   using Words = std::vector<std::string>;
   static std::map<std::tuple<Words, Words, std::string, std::string, bool>, Trial> tried;
-  const auto [entry, is_new] =
-      tried.try_emplace({program.command, environment_of(program), program.folder, program.shown_as,
-                         program.lockstep});
+  const auto [entry, is_new] = tried.try_emplace(
+      {program.command, program.variables, program.folder, program.shown_as, program.lockstep});
   Trial& trial = entry->second;
   if (!is_new) return trial;
   trial.works = check_command(program);

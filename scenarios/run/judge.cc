@@ -2,6 +2,7 @@
 // little happened is not passed.
 
 #include <algorithm>
+#include <utility>
 
 #include "checker/check.h"
 #include "checker/verdict/loss.h"
@@ -12,6 +13,7 @@
 #include "scenarios/run/identity.h"
 #include "scenarios/run/reload_check.h"
 #include "scenarios/run/rest_check.h"
+#include "scenarios/run/run_inputs.h"
 #include "scenarios/run/service_check.h"
 #include "scenarios/run/sim_run.h"
 
@@ -38,6 +40,7 @@ RunResult SimRun::judge_seeking(const std::string& identity) {
   RunResult result;
   tally(result);
   result.history = cluster_.recorder().history();
+  if (scenario_.program) result.history = masked_history(scenario_, std::move(result.history));
   result.first_writes = first_writes(result.fault_periods, result.history, healed_at());
   checker::CheckOptions options = check_options(scenario_, healed_at(), cluster_.system().check);
   // A fault that aims at the leader strikes another node than the one that it names.

@@ -2,18 +2,59 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <sstream>
 
 #include "nodes/base/for_terminal.h"
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "real/inputs/inputs.h"
+#include "real/inputs/secrets.h"
 
 namespace plumbline::scenarios {
+namespace {
+
+using checker::Value;
+
+void add_texts_of(const Value& value, std::set<Value>& texts) {
+  if (value.is_string()) texts.insert(value);
+  if (!value.is_list()) return;
+  for (const Value& one : value.list()) add_texts_of(one, texts);
+}
+
+Value masked_value(const Value& value, const std::set<Value>& spared) {
+  if (value.is_string() && !spared.contains(value)) return real::masked(value.text());
+  if (!value.is_list()) return value;
+  Value::List list;
+  for (const Value& one : value.list()) list.push_back(masked_value(one, spared));
+  return list;
+}
+
+}  // namespace
+
+checker::History masked_history(const Scenario& scenario, checker::History history) {
+  if (real::secrets_in_use().empty()) return history;
+  // Only the calls of the function generate come from a program.
+  const bool has_own_calls = !scenario.workloads.empty() && scenario.workloads[0].kind == "own";
+  std::set<Value> ours;
+  for (const checker::Operation& op : history.operations) {
+    if (has_own_calls) break;
+    for (const Value& one : op.arguments) add_texts_of(one, ours);
+  }
+  for (checker::Operation& op : history.operations) {
+    for (Value& one : op.results) one = masked_value(one, ours);
+    if (!has_own_calls) continue;
+    for (Value& one : op.arguments) one = masked_value(one, ours);
+    op.key = real::masked(op.key.view());
+  }
+  return history;
+}
 
 std::string inputs_text(const real::Inputs& inputs) {
   std::string text;
-  for (const auto& [name, hash] : inputs) text += hex16(hash) + "\t" + for_terminal(name) + "\n";
+  for (const auto& [name, hash] : inputs)
+    text +=
+        hex16(hash) + "\t" + for_terminal(real::is_path(name) ? real::masked(name) : name) + "\n";
   return text;
 }
 

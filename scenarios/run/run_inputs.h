@@ -6,11 +6,15 @@
 #include <string_view>
 #include <vector>
 
+#include "checker/history/history.h"
 #include "scenarios/spec/run_file.h"
 
 // How the files of a run and of a campaign record the inputs (real/inputs/inputs.h) and the output
 // of its programs.
 namespace plumbline::scenarios {
+
+// The history as it is checked and saved. The clients and the function check have had the real one.
+checker::History masked_history(const Scenario& scenario, checker::History history);
 
 // The content of kInputsFile, and back. Lines that are damaged are left out.
 std::string inputs_text(const std::map<std::string, std::uint64_t>& inputs);

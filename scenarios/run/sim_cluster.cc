@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "nodes/world/memory_budget.h"
+#include "real/inputs/secrets.h"
 #include "scenarios/run/fault_text.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/run/peer_ports.h"
@@ -12,6 +13,7 @@
 #include "scenarios/run/stuck.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/workload/stalling_streams.h"
+#include "sim/text_mask.h"
 #include "sim/trace_details.h"
 
 namespace plumbline::scenarios {
@@ -45,6 +47,7 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
         recorded_events_[simulation_.now()] = simulation_.events();
         return simulation_.now();
       }) {
+  sim::text_mask = scenario.program ? real::masked : nullptr;
   const std::int64_t all = scenario.cluster.nodes.low + scenario.cluster.spares.low;
   for (std::int64_t i = 1; i <= all; ++i) {
     const NodeId node(static_cast<std::uint32_t>(i));

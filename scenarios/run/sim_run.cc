@@ -1,6 +1,7 @@
 #include "scenarios/run/sim_run.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "scenarios/run/cause_check.h"
 #include "scenarios/run/hooked_cluster.h"
@@ -8,6 +9,7 @@
 #include "scenarios/run/reload_check.h"
 #include "scenarios/run/rest_check.h"
 #include "scenarios/run/restore_check.h"
+#include "scenarios/run/run_inputs.h"
 #include "scenarios/run/service_check.h"
 #include "scenarios/spec/fault_kinds.h"
 
@@ -257,6 +259,7 @@ RunResult SimRun::break_off() {
   RunResult result;
   tally(result);
   result.history = cluster_.recorder().history();
+  if (scenario_.program) result.history = masked_history(scenario_, std::move(result.history));
   return result;
 }
 

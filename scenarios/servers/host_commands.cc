@@ -149,14 +149,10 @@ std::unique_ptr<harness::Command> HostCommands::start(std::optional<NodeId> host
 void HostCommands::add_output(NodeId host, const std::string& log, std::string_view bytes) {
   std::string& text = logs_[log];
   if (text.size() > 2 * kLogBytesMax) text.erase(0, text.size() - kLogBytesMax);
-  // Otherwise each piece of a very long line would search all of it.
-  const bool ends_line = bytes.find('\n') != std::string_view::npos;
-  std::size_t begin = ends_line ? text.rfind('\n') + 1 : text.size();
-  text += bytes;
+  std::istringstream lines(masks_[log].append(bytes, text));
   if (!log.ends_with(".log") || !booted_.contains(host)) return;
-  for (std::size_t end = 0; (end = text.find('\n', begin)) != std::string::npos; begin = end + 1) {
-    const std::string line = text.substr(begin, end - begin);
-    log_text(booted_.at(host)->world, line);
+  for (std::string line; std::getline(lines, line);) {
+    log_text(booted_.at(host)->world, real::masked(line));
     if (take_line_) take_line_(host, log, line);
   }
 }

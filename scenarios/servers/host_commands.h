@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "real/harness/server/commands.h"
+#include "real/inputs/secrets.h"
 #include "sim/hosts/hosts.h"
 
 namespace plumbline::servers {
@@ -50,8 +51,11 @@ class HostCommands final : public harness::Commands {
   // The lines of a log whose name ends in ".log" also go to the trace.
   void add_output(NodeId host, const std::string& log, std::string_view bytes);
   std::string last_output(const std::string& log) const override;
-  void clear_output(const std::string& log) override { logs_.erase(log); }
-  // The end of each, by its name.
+  void clear_output(const std::string& log) override {
+    logs_.erase(log);
+    masks_.erase(log);
+  }
+  // The end of each, by its name. Only TakeLine gets their secrets.
   const std::map<std::string, std::string>& logs() const { return logs_; }
   // The crashes that have ended commands of start(), by the name of the log.
   const std::map<std::string, frames::Stack>& crashes() const { return crashes_; }
@@ -65,6 +69,7 @@ class HostCommands final : public harness::Commands {
   std::map<NodeId, Booted*> booted_;
   std::map<std::string, std::string> logs_;
   std::map<std::string, frames::Stack> crashes_;
+  std::map<std::string, real::LogMask> masks_;
 };
 
 }  // namespace plumbline::servers

@@ -13,10 +13,12 @@
 #include "real/harness/launch_command.h"
 #include "real/harness/server/script_observer.h"
 #include "real/harness/server/server_system.h"
+#include "real/inputs/secrets.h"
 #include "real/inputs/variables.h"
 #include "scenarios/assertions/record.h"
 #include "scenarios/compose/config.h"
 #include "scenarios/compose/containers.h"
+#include "scenarios/compose/secrets.h"
 #include "scenarios/programs/settle.h"
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/servers/host_commands.h"
@@ -76,8 +78,12 @@ Result<std::string> output_on_host(hosts::Options options, real::Inputs* inputs,
                               "cat $TMPDIR/errors; exit 1"},
       .output = "inspection"};
   options.servers = 1;
+  // The output has the declarations of the script, which must stay as they are.
+  const real::Secrets secrets = std::exchange(options.secrets, {});
   Errands errands;
-  if (const Status ran = errands.run(std::move(options), {{node, errand}}, seconds(60)); !ran) {
+  const Status ran = errands.run(std::move(options), {{node, errand}}, seconds(60));
+  real::use_secrets(secrets);
+  if (!ran) {
     const programs::MachineNeed& machine = hosts::probe_hosts();
     return Error{Errc::kUnsupported,
                  "cannot run: " + (machine.is_met ? ran.error().detail : machine.remedy)};
@@ -113,12 +119,23 @@ Result<std::string> script_for_launch(std::string line,
   return script + "esac }";
 }
 
+// An error may quote a value of the file, or what Compose has printed.
+Error with_masked_quotes(const Error& error) {
+  return {error.code, real::masked_quotes(error.detail)};
+}
+
 Status read_compose_file(PreparedServer& server, const std::string& shown_path,
                          const std::vector<std::string>& variables) {
   const std::string path = server.hosts.view.real_path(shown_path);
+  const auto add_secrets = [&](std::vector<std::string> more) {
+    real::use_secrets(server.hosts.secrets = server.hosts.secrets.with(std::move(more)));
+    real::add_variables({}, server.hosts.secrets, server.inputs);
+  };
+  add_secrets(compose::secrets_beside(path));
   const Result<std::string> config = compose::read_config(path, variables);
   if (!config) return config.error();
   Result<std::vector<compose::Entry>> entries = compose::parse_project(*config);
+  if (entries) add_secrets(compose::secrets_of_services(path, *entries));
   Status good = entries
                     ? compose::complete_entries(*entries, std::filesystem::path(path).parent_path(),
                                                 server.hosts.view)
@@ -161,11 +178,11 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
                   .view = real::view_of(program.folder, program.shown_as)};
   for (NodeId node(1); node.value <= server.hosts.servers; ++node.value)
     server.addresses.push_back({node, {harness::host_address(node), kPort}});
-  harness::ServerFile::Reading reading{
-      .variables = record_variables(program),
-      .run = std::bind_front(output_on_host, server.hosts, &server.inputs)};
+  harness::ServerFile::Reading reading{.variables = record_variables(program)};
+  real::use_secrets(server.hosts.secrets = programs::secrets_of(program));
+  reading.run = std::bind_front(output_on_host, server.hosts, &server.inputs);
   server.inputs = programs::settings_of(program);
-  real::add_variables(reading.variables, server.inputs);
+  real::add_variables(reading.variables, server.hosts.secrets, server.inputs);
   std::erase(reading.needed, "client");  // test commands need none
   if (scenario.system != kScriptSystem) {
     reading.needed = {"start"};
@@ -182,10 +199,10 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
   const std::string path = server.hosts.view.real_path(reading.shown_path);
   if (program.server->is_compose) {
     if (const Status read = read_compose_file(server, reading.shown_path, reading.variables); !read)
-      return read.error();
+      return with_masked_quotes(read.error());
   } else {
     auto file = harness::ServerFile::read_with(path, reading);
-    if (!file) return file.error();
+    if (!file) return with_masked_quotes(file.error());
     server.file = std::move(*file);
   }
   server.hosts.host_folders = server.file.declared().host_folders;
@@ -193,7 +210,7 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
     if (!reading.text) server.inputs[file.lexically_normal()] = real::hash_input(file);
   }
   if (const Status placed = place_services(server); !placed)
-    return Error{Errc::kInvalid, path + " " + placed.error().detail};
+    return with_masked_quotes({Errc::kInvalid, path + " " + placed.error().detail});
   return server;
 }
 

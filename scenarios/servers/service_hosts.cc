@@ -14,7 +14,7 @@
 #include "nodes/base/for_terminal.h"
 #include "nodes/base/hash.h"
 #include "real/images/image.h"
-#include "real/inputs/variables.h"
+#include "real/inputs/secrets.h"
 #include "scenarios/run/sim_cluster.h"
 #include "sim/supervisor/socket_notes.h"
 
@@ -61,10 +61,9 @@ Status assign_addresses(const std::vector<Service>& services, std::vector<HostLa
 // reader of the run try passwords.
 std::uint64_t hash_of(const Service& service) {
   std::uint64_t hash = 0;
-  for (const std::string& word : service.container->command) hash = hash_bytes(word, hash);
-  for (const std::string& one : service.environment) {
-    if (real::is_recordable(one)) hash = hash_bytes(one, hash);
-  }
+  for (const std::string& word : service.container->command)
+    hash = hash_bytes(real::masked(word), hash);
+  for (const std::string& one : service.environment) hash = hash_bytes(real::masked(one), hash);
   return hash;
 }
 

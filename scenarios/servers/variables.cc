@@ -5,14 +5,15 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
-#include <map>
 #include <set>
 
 #include "nodes/base/typed_text.h"
 #include "real/harness/node_process.h"
 #include "real/harness/server/server_file.h"
+#include "real/inputs/harmless.h"
 #include "real/inputs/variables.h"
 #include "scenarios/compose/config.h"
+#include "scenarios/compose/project.h"
 #include "scenarios/programs/settle.h"
 #include "scenarios/run/checkout.h"
 #include "sim/supervisor/environment.h"
@@ -67,26 +68,28 @@ bool is_not_inherited(const std::string& name) {
 std::vector<std::string> record_variables(scenarios::ProgramSpec& program) {
   scenarios::ServerSpec& server = *program.server;
   const std::string command = scenarios::in_folder(program, program.folder).command.front();
-  std::set<std::string> names = words_in(
-      server.is_launched ? command : text_with_named_files(fs::path(program.folder) / command),
-      "_");
+  const fs::path path = fs::path(program.folder) / command;
+  std::string text = server.is_launched ? command : text_with_named_files(path);
+  // Compose has resolved such a file, so it names no variable, but may have their secrets.
+  if (server.is_compose && compose::is_project(text)) text.clear();
+  std::set<std::string> names = words_in(text, "_");
   for (const std::string& name : harness::Declarations::variables()) names.insert(name);
-  std::map<std::string, std::string> values;
-  for (const std::string& one : server.variables)
-    values[one.substr(0, one.find('='))] = one.substr(one.find('=') + 1);
+  std::vector<std::string> of_shell;
   for (const std::string& name : names) {
     const char* const value = std::getenv(name.c_str());
     // A replay has the recorded variables of runtimes, even those that the script names.
-    if (value != nullptr && !is_not_inherited(name) && !real::locates_runtime(name))
-      values[name] = value;
+    if (value != nullptr && !is_not_inherited(name) && !real::locates_runtime(name) &&
+        std::ranges::count(server.variables, name + "=" + value) == 0)
+      of_shell.push_back(name + "=" + value);
   }
-  std::vector<std::string> all;
-  server.variables.clear();
-  for (const auto& [name, value] : values) {
-    all.push_back(name + "=" + value);
-    if (real::is_recordable(all.back())) server.variables.push_back(all.back());
-  }
-  if (names.contains(kOwnPrograms) && !values.contains(kOwnPrograms))
+  const real::OwnFiles own{
+      .text = text,
+      .commands = server.is_launched ? command : source_in(path),
+      .folder = server.is_launched ? fs::path(program.folder) : path.parent_path()};
+  server.variables = real::overridden(server.variables, real::as_recorded(of_shell, own));
+  std::vector<std::string> all = real::with_values_of_shell(server.variables);
+  if (names.contains(kOwnPrograms) &&
+      std::ranges::count(all, kOwnPrograms, real::name_of_variable) == 0)
     all.push_back(kOwnPrograms + ("=" + fs::path(harness::this_program()).parent_path().string()));
   return all;
 }

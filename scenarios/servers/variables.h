@@ -10,7 +10,7 @@
 namespace plumbline::servers {
 
 // Returns the named ones as NAME=VALUE: those of the environment, and then those that the program
-// has recorded. The program then records them, but for secrets.
+// has recorded. The program then records them, with a placeholder for each secret.
 std::vector<std::string> record_variables(scenarios::ProgramSpec& program);
 
 std::vector<std::string> variables_of_runtimes(const scenarios::ProgramSpec& program = {});

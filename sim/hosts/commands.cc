@@ -7,8 +7,10 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "nodes/world/log.h"
+#include "real/inputs/secrets.h"
 #include "real/inputs/variables.h"
 #include "sim/supervisor/environment.h"
+#include "sim/supervisor/masked_stacks.h"
 #include "sim/supervisor/sdk_paths.h"
 
 namespace plumbline::hosts {
@@ -65,10 +67,13 @@ class Commands::Command : public Process {
   // A callback may destroy this object, so its caller shares the Launch.
   std::shared_ptr<Launch> launch() const { return launch_; }
   void count_read(std::int64_t size) { unread_ -= size; }
-  void end(int status) { status_ = status; }
-  void hash_output(std::string_view bytes) const {
-    std::uint64_t& hash = owner_->output_hashes_[launch_->name];
-    if (!bytes.empty()) hash = hash_bytes(bytes, hash);
+  void end(int status) {
+    status_ = status;
+    add_to_hash(real::masked(std::exchange(unhashed_, {})));
+  }
+  void hash_output(std::string_view bytes) {
+    if (real::secrets_in_use().empty()) return add_to_hash(bytes);
+    add_to_hash(real::masked(real::take_whole_lines(unhashed_, bytes)));
   }
 
   void lose_host() {
@@ -77,6 +82,11 @@ class Commands::Command : public Process {
   }
 
  private:
+  void add_to_hash(std::string_view bytes) const {
+    std::uint64_t& hash = owner_->output_hashes_[launch_->name];
+    if (!bytes.empty()) hash = hash_bytes(bytes, hash);
+  }
+
   template <class ProcessNote>
   void send_note(const ProcessNote& note) const {
     if (owner_ != nullptr) owner_->link_.send(process_note::ToSupervisor::encode(note));
@@ -87,6 +97,7 @@ class Commands::Command : public Process {
   std::shared_ptr<Launch> launch_;
   std::optional<int> status_;
   std::int64_t unread_ = 0;
+  std::string unhashed_;
 };
 
 Commands::~Commands() {
@@ -108,29 +119,30 @@ Commands::Command* Commands::find(std::uint64_t id) const {
 }
 
 void Commands::take(const process_note::Output& output) {
-  const Command* const command = find(output.command);
+  Command* const command = find(output.command);
   if (command == nullptr) return;
   command->hash_output(output.bytes);
   command->launch()->on_output(output.bytes);
 }
 
 void Commands::take(const process_note::Log& log) {
-  const Command* const command = find(log.command);
+  Command* const command = find(log.command);
   if (command == nullptr) return;
   command->hash_output(log.bytes);
   if (const auto launch = command->launch(); launch->on_log) return launch->on_log(log.bytes);
-  log_text(link_.world, log.bytes);
+  log_text(link_.world, real::masked(log.bytes));
 }
 
 void Commands::take(const process_note::Remark& remark) {
-  const Command* const command = find(remark.command);
+  Command* const command = find(remark.command);
   if (command == nullptr) return;
-  const std::string line = std::string(programs::supervisor::kNotePrefix) + remark.text + "\n";
+  const std::string text = real::masked_quotes(remark.text);
+  const std::string line = std::string(programs::supervisor::kNotePrefix) + text + "\n";
   const auto launch = command->launch();
   if (!launch->on_remark) return take(process_note::Log{remark.command, line});
   command->hash_output(line);
   log_text(link_.world, line);
-  launch->on_remark(remark.text);
+  launch->on_remark(text);
 }
 
 void Commands::take(const process_note::InputRead& read) {
@@ -141,7 +153,8 @@ void Commands::take(const process_note::ChildCrashed& crashed) {
   const Command* const command = find(crashed.command);
   if (command == nullptr) return;
   const auto launch = command->launch();
-  if (launch->on_crash_of_child) launch->on_crash_of_child(crashed.status, crashed.crash);
+  if (launch->on_crash_of_child)
+    launch->on_crash_of_child(crashed.status, programs::supervisor::masked_stacks(crashed.crash));
 }
 
 void Commands::take(const process_note::Ended& ended) {
@@ -149,7 +162,8 @@ void Commands::take(const process_note::Ended& ended) {
   if (command == nullptr) return;
   command->end(ended.status);
   const auto launch = command->launch();
-  if (launch->on_crash && !ended.crash.empty()) launch->on_crash(ended.crash.front());
+  if (launch->on_crash && !ended.crash.empty())
+    launch->on_crash(programs::supervisor::masked_stacks(ended.crash).front());
   if (launch->on_end) launch->on_end();
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "real/inputs/secrets.h"
 #include "sim/hosts/commands.h"
 #include "sim/hosts/file_part.h"
 #include "sim/hosts/inputs.h"
@@ -12,6 +13,7 @@
 #include "sim/hosts/socket_part.h"
 #include "sim/hosts/supervisor_process.h"
 #include "sim/operating_system.h"
+#include "sim/supervisor/masked_stacks.h"
 #include "sim/supervisor/socket_notes.h"
 #include "sim/trace_details.h"
 
@@ -22,6 +24,7 @@ namespace socket_note = programs::supervisor::socket_note;
 using process_note::ToSimulator;
 using process_note::ToSupervisor;
 using programs::supervisor::CoreFile;
+using programs::supervisor::masked_stacks;
 using programs::supervisor::Stopped;
 
 // Two runs that differ show it in their system calls long before their traffic does.
@@ -157,7 +160,8 @@ class SteppedHost : public Host {
     run_->machine_files.insert(run_->options.view.real_path(file.path));
   }
   void on(const process_note::SystemCalls& calls) {
-    run_->simulation.trace().details()->take_system_calls(world_.self, calls.lines);
+    run_->simulation.trace().details()->take_system_calls(world_.self,
+                                                          real::masked_quotes(calls.lines));
   }
   void on(const process_note::Record& record) {
     if (run_->options.on_record) run_->options.on_record(world_.self, record.line);
@@ -166,10 +170,11 @@ class SteppedHost : public Host {
   void on(const sim::Preemption& preemption) {
     sim::OperatingSystem::of(world_).note_preemption(preemption);
   }
-  void on(const process_note::AllStacks& all) { stacks_ = all.stacks; }
+  void on(const process_note::AllStacks& all) { stacks_ = masked_stacks(all.stacks); }
   void on(const Stopped& stopped) {
-    run_->stacks_of_hang[world_.self] = stopped.stacks;
-    if (run_->options.on_stop) run_->options.on_stop(world_.self, stopped.kind, stopped.text);
+    run_->stacks_of_hang[world_.self] = masked_stacks(stopped.stacks);
+    if (run_->options.on_stop)
+      run_->options.on_stop(world_.self, stopped.kind, real::masked_quotes(stopped.text));
   }
   void on(const process_note::Done& done) {
     const Instant now = world_.clock.now();
@@ -217,6 +222,7 @@ frames::Stacks Run::take_stacks(NodeId host) {
 }  // namespace
 
 Result<std::shared_ptr<Hosts>> Hosts::open(sim::Simulation& simulation, Options options) {
+  real::use_secrets(options.secrets);
   if (options.servers > kServersMax)
     return Error{Errc::kInvalid, std::to_string(options.servers) +
                                      " servers need too many addresses; use at most 253"};

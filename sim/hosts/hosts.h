@@ -11,6 +11,7 @@
 
 #include "nodes/world/world.h"
 #include "real/inputs/folder_view.h"
+#include "real/inputs/secrets.h"
 #include "sim/file_call.h"
 #include "sim/frames/frames.h"
 #include "sim/supervisor/core_notes.h"
@@ -95,6 +96,9 @@ struct Options {
   std::vector<programs::supervisor::HostLayout> layouts = {};
   // A program has written this line to the path for records, in this event of its host.
   std::function<void(NodeId host, std::string_view line)> on_record = {};
+  // They are in use from now on. All that the hosts report is masked, except for the output of
+  // commands, records and paths, whose readers need the real bytes first.
+  real::Secrets secrets = {};
 };
 
 // The supervisor of one run. A Host keeps it alive.

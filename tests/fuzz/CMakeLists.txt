@@ -54,6 +54,7 @@ if(TARGET network_http2)
   target_link_libraries(fuzz_compose PRIVATE nodes_json)
   plumbline_fuzzer(first_line SOURCES first_line.cc ../../real/harness/server/interpreter.cc
     DEPS nodes_base)
+  plumbline_fuzzer(secrets SOURCES secrets.cc DEPS real_inputs)
   plumbline_fuzzer(image SOURCES image.cc DEPS real_images)
   target_link_libraries(fuzz_image PRIVATE nodes_json)
   plumbline_fuzzer(restored SOURCES restored.cc DEPS nodes_etcd)

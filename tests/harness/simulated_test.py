@@ -66,12 +66,13 @@ class Tools(Simulated):
                          r"(?s)losses of power took.*unsynced bytes of data/journal")
 
     def test_a_run_records_the_variables_that_the_script_names_but_no_secret(self):
-        script = self.toy('setup() { touch journal; [ "$COLOR $MY_TOKEN" = "blue s3" ]\n'
+        script = self.toy('setup() { touch journal; [ "$COLOR $MY_TOKEN" = "blue s"7x ]\n'
                           "  ! env | grep -i unnamed; }")
-        self.sim(script, *ALONE, "--faults=none", code=PASSED, COLOR="blue", MY_TOKEN="s3",
+        self.sim(script, *ALONE, "--faults=none", code=PASSED, COLOR="blue", MY_TOKEN="s7x",
                  UNNAMED="1")
         scenario = json.loads((self.place.path / "out/server-set.json").read_text("utf-8"))
-        self.assertEqual(scenario["program"]["server"]["variables"], ["COLOR=blue"])
+        self.assertEqual(scenario["program"]["server"]["variables"],
+                         ["COLOR=blue", "MY_TOKEN=${MY_TOKEN}"])
 
     def test_mistakes_end_the_command_before_any_seed(self):
         for line, told in (("start() { no-such-server; }", "no-such-server: not found"),

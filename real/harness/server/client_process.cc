@@ -5,6 +5,7 @@
 
 #include "nodes/world/address.h"
 #include "real/harness/server/client_protocol.h"
+#include "real/inputs/secrets.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/spec/fault_kinds.h"
 
@@ -18,15 +19,15 @@ constexpr Duration kLookAtStartEvery = milliseconds(2);
 std::string name_of_server(std::string_view given, const scenarios::ClientContext& context,
                            NodeId own) {
   const std::string_view host = given.substr(0, given.rfind(':'));
-  std::string found(given);
+  std::optional<std::string> found;
   for (const scenarios::Server& server : context.servers) {
     const std::string name = context.scenario.node_name(server.node.value);
     if (given == text_of(server.address)) return name;
     // The servers of --target may share a host.
-    if ((host == server.address.host || host == name) && (found == given || server.node == own))
+    if ((host == server.address.host || host == name) && (!found || server.node == own))
       found = name;
   }
-  return found;
+  return found.value_or(real::masked(given));
 }
 
 }  // namespace
@@ -174,7 +175,10 @@ checker::Operation ClientProcess::exchange(Yield& yield, const checker::Operatio
   }
   has_answered_ = has_answered_ || process_;
   Result<checker::Operation> answer = parse_answer(call, *line);
-  if (answer) answer->set_server(name_of_server(answer->server(), context_, node_));
+  if (answer) {
+    answer->set_server(name_of_server(answer->server(), context_, node_));
+    answer->set_note(real::masked(answer->note().view()));
+  }
   // A server with damaged files may return anything.
   const bool may_be_garbage =
       !context_.recorder.stages().is_rehearsal &&
@@ -183,8 +187,9 @@ checker::Operation ClientProcess::exchange(Yield& yield, const checker::Operatio
   Status fits = answer ? Status() : answer.error();
   if (fits && !may_be_garbage) fits = check_types(*answer, context_.slot.spec.kind);
   if (fits) return *answer;
-  blame("has answered " + std::string(call.name()) + " with " + to_text(checker::Value(*line)) +
-        ": " + fits.error().detail);
+  blame("has answered " + std::string(call.name()) + " with " +
+        to_text(checker::Value(real::masked(*line))) + ": " +
+        real::masked_quotes(fits.error().detail));
   return unanswered;
 }
 

@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 
 #include "checker/own_checks.h"
 #include "nodes/base/for_terminal.h"
 #include "real/harness/launch_command.h"
 #include "real/harness/log_tail.h"
 #include "real/harness/server/client_protocol.h"
+#include "real/inputs/harmless.h"
+#include "real/inputs/secrets.h"
 #include "scenarios/assertions/record.h"
 
 namespace plumbline::harness {
@@ -25,14 +28,22 @@ Result<std::string> prepare_own_check(const checker::History& history, const std
 
 std::vector<checker::Report> read_own_check(const checker::History& history,
                                             const std::string& folder, ProcessEnd end,
-                                            const std::vector<std::string>& records) {
+                                            const std::vector<std::string>& records,
+                                            const ServerFile& file) {
   constexpr std::size_t kReportsMax = 8;
   std::vector<checker::Report> reports;
+  // The check has had the whole environment, also in a simulated run.
+  std::optional<real::Secrets> secrets;
+  const auto all = [&]() -> const real::Secrets& {
+    if (!secrets) secrets = real::secrets_in_use().with(real::secrets_of_shell(file.own_files()));
+    return *secrets;
+  };
   const auto give_up = [&](const std::string& deed) {
     const std::string printed = last_output(folder + "/check.log");
     const std::string last =
-        printed.empty() ? ""
-                        : "; check.log ends with:" + printed.substr(printed.rfind("\n  |") + 4);
+        printed.empty()
+            ? ""
+            : "; check.log ends with:" + all().mask(printed.substr(printed.rfind("\n  |") + 4));
     reports.push_back({.verdict = checker::Verdict::kUnknown,
                        .property = kOwnCheckProperty,
                        .sentence = "check() " + deed + last});
@@ -42,19 +53,21 @@ std::vector<checker::Report> read_own_check(const checker::History& history,
       failed != records.end()) {
     reports.push_back({.verdict = checker::Verdict::kInvalid,
                        .property = kOwnCheckProperty,
-                       .sentence = "check() has written " + assertions::describe_failure(*failed)});
+                       .sentence = "check() has written " +
+                                   all().mask_quoted(assertions::describe_failure(*failed))});
   }
   std::ifstream output(folder + "/check.out");
   for (std::string line; std::getline(output, line);) {
     if (line.find_first_not_of(" \t\r") == std::string::npos) continue;
-    const Result<checker::Objection> found = parse_finding(line, history.operations.size());
+    Result<checker::Objection> found = parse_finding(line, history.operations.size());
     if (!found)
-      return give_up("has printed " + for_terminal(line.substr(0, 200)) + ": " +
+      return give_up("has printed " + for_terminal(all().mask(line).substr(0, 200)) + ": " +
                      found.error().detail);
     if (reports.size() == kReportsMax) {
       ++reports.front().more;
       continue;
     }
+    found->sentence = all().mask(found->sentence);
     reports.push_back(checker::run_own_check(
         {kOwnCheckProperty, [&](const checker::History&) { return *found; }}, history));
   }

@@ -6,6 +6,7 @@
 #include "nodes/base/for_terminal.h"
 #include "real/harness/server/client_process.h"
 #include "real/harness/server/client_protocol.h"
+#include "real/inputs/secrets.h"
 #include "scenarios/workload/timetable.h"
 
 namespace plumbline::harness {
@@ -55,8 +56,9 @@ Status add_calls(const std::string& text, std::deque<Generator::Call>& calls) {
     if (line.find_first_not_of(" \t\r") == std::string::npos) continue;
     const Result<checker::Operation> call = parse_call(line);
     if (!call) {
-      return Error{Errc::kInvalid,
-                   "has printed " + for_terminal(line.substr(0, 200)) + ": " + call.error().detail};
+      return Error{Errc::kInvalid, "has printed " +
+                                       for_terminal(real::masked(line).substr(0, 200)) + ": " +
+                                       call.error().detail};
     }
     calls.push_back({call->function, call->key.str(),
                      checker::Value::List(call->arguments.begin(), call->arguments.end()),

@@ -17,6 +17,7 @@
 #include "real/harness/server/own_workload.h"
 #include "real/harness/server/script_phases.h"
 #include "real/harness/server/script_run.h"
+#include "real/inputs/secrets.h"
 #include "real/inputs/variables.h"
 #include "real/records/record_folder.h"
 #include "scenarios/run/identity.h"
@@ -179,8 +180,8 @@ bool has_failed(const RunResult& result) {
 void judge_log_line(const Declarations& declared, const std::string& name, const std::string& line,
                     scenarios::Recorder& recorder) {
   if (!declared.fail_on_log || !declared.fail_on_log->is_in(line)) return;
-  recorder.object("log-pattern",
-                  name + ".log matches FAIL_ON_LOG: " + for_terminal(line.substr(0, 500)));
+  recorder.object("log-pattern", name + ".log matches FAIL_ON_LOG: " +
+                                     for_terminal(real::masked(line).substr(0, 500)));
 }
 
 void drop_final_reads(checker::History& history) {
@@ -308,7 +309,8 @@ std::string ScriptRun::describe_writes_elsewhere() const {
   std::string paths;
   std::set<NodeId> writers;
   for (std::size_t count = 0; const auto& [path, node] : writers_elsewhere_) {
-    if (++count <= kNamedMax + 1) add_to_list(paths, count > kNamedMax ? "..." : path);
+    if (++count <= kNamedMax + 1)
+      add_to_list(paths, count > kNamedMax ? "..." : real::masked(path));
     writers.insert(node);
   }
   std::string names;
@@ -423,7 +425,7 @@ std::vector<checker::Report> ScriptRun::run_own_check(const Result<std::string>&
     return run(command);
   };
   const Result<ProcessEnd> end = records ? run_with_records() : records.error();
-  if (end) return read_own_check(history, *folder, *end, (*records)->read_all());
+  if (end) return read_own_check(history, *folder, *end, (*records)->read_all(), file());
   return {{.verdict = checker::Verdict::kUnknown,
            .property = kOwnCheckProperty,
            .sentence = end.error().detail}};

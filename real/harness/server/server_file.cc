@@ -15,6 +15,7 @@
 #include "real/harness/hosts/network_scripts.h"
 #include "real/harness/launch_command.h"
 #include "real/harness/server/own_workload.h"
+#include "real/inputs/variables.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/system/system.h"
 #include "scenarios/workload/timetable.h"
@@ -287,18 +288,24 @@ std::optional<bool> ServerFile::can_make(scenarios::FaultKind kind) const {
   return kind == FaultKind::kRemoveMember && defines("add_member") && defines("remove_member");
 }
 
+real::OwnFiles ServerFile::own_files() const {
+  return {.text = text_, .commands = text_, .folder = std::filesystem::path(path_).parent_path()};
+}
+
 std::string ServerFile::given_variables() const {
   std::set<std::string> names = names_after("$", text_);
   names.merge(names_after("${", text_));
   for (const std::string& name : Declarations::variables()) names.insert(name);
   for (const char* const usual : {"PATH", "HOME", "PWD", "TMPDIR", "HOST", "NODE", "DATA"})
     names.erase(usual);
-  std::string text;
+  std::vector<std::string> variables;
   for (const std::string& name : names) {
-    const char* const value = std::getenv(name.c_str());
-    if (value == nullptr) continue;
-    text += (text.empty() ? "" : " ") + name + "=" + (is_secret(name, value) ? "(hidden)" : value);
+    if (const char* const value = std::getenv(name.c_str()))
+      variables.push_back(name + "=" + value);
   }
+  std::string text;
+  for (const std::string& one : real::as_recorded(variables, own_files()))
+    text += (text.empty() ? "" : " ") + one;
   return text;
 }
 

@@ -12,7 +12,7 @@
 #include "real/harness/server/declarations.h"
 #include "real/harness/server/interpreter.h"
 #include "real/harness/server/service.h"
-#include "real/inputs/variables.h"
+#include "real/inputs/harmless.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline::harness {
@@ -75,6 +75,7 @@ class ServerFile {
   bool checks(const std::string& workload) const;
   const std::string& path() const { return path_; }
   const std::string& text() const { return text_; }
+  real::OwnFiles own_files() const;
   // "A=1 B=2": the variables of the environment that the script names, without their secrets.
   std::string given_variables() const;
 
@@ -97,7 +98,5 @@ class ServerFile {
   std::map<std::string, std::string> aliases_;  // by the name of a node: for its own functions
   bool has_targets_ = false;
 };
-
-using real::is_secret;
 
 }  // namespace plumbline::harness

@@ -2,7 +2,6 @@
 `replay --exec` runs a command on a host."""
 
 import json
-import os
 import re
 import shlex
 import shutil
@@ -126,48 +125,42 @@ class Crashes(Debugged):
         return told
 
     def assert_crashed(self, told, ticks):
-        command = re.search(r"open (it|this one) with: (gdb .*\.core)", told)[2]
+        self.assertEqual(list(self.folder.glob("out/**/*.core")), [])
+        asked = re.search(r"for its core file, run: \S*plumbline (.* --core n\d)", told)[1]
+        written = self.plumbline(*shlex.split(asked), code=VIOLATION)
+        command = re.search(r"fatal signal 11.*\n  (gdb .*)", written)[1]
         self.assertRegex(self.gdb(command, "bt", "p ticks", "p $_siginfo.si_signo"),
                          rf"(?s)SIGSEGV.*write_through \(pointer=0x0.* main .*= {ticks}\n.*= 11\n")
         return command
 
-    def test_a_server_leaves_a_core(self):
+    def test_a_server_has_a_core_on_request(self):
         self.build()
         self.toy(f'start() {{ {TOY} & cd "$HERE"; {TICKER} 15; }}')
         self.assert_ticker(self.assert_crashed(self.fail_seed(*ALONE, "--faults=none"), 15), 15)
-        self.assertEqual(os.listdir(self.folder / self.run_folder / "cores"), ["n1.core"])
-        self.assertIn("gdb ", self.read(f"{self.run_folder}/report.html"))
+        self.assertIn("--core n1", self.read(f"{self.run_folder}/report.html"))
 
-    def test_a_maelstrom_node_leaves_a_core(self):
+    def test_a_maelstrom_node_has_a_core_on_request(self):
         self.build()
         self.node(on_echo=f"os.execvp('env', {TICKER.split()} + ['2'])")
         self.assert_crashed(self.fail_seed(*ECHO), 2)
 
-    def test_a_check_and_a_preflight_leave_a_core(self):
+    def test_a_check_and_a_preflight_have_a_core_on_request(self):
         self.build()
         work = "--run=echo a >$DATA/a; echo b >$DATA/b"
         told = self.crash(work, f"--check={TICKER} 1", code=USAGE)
         self.assert_crashed(told, 1)
+        shutil.rmtree(self.folder / "out")
         check = f"--check=[ ! -e $DATA/a ] || [ -s $DATA/a ] || {TICKER} 3"
         self.assert_crashed(self.crash(work, check, code=VIOLATION), 3)
 
-    def test_a_large_core_is_cut_but_has_the_stacks(self):
+    def test_a_large_core_is_whole(self):
         self.build()
-        told = self.fail_seed(f"--run={TICKER} 1 80", "--faults=none")
-        self.assertRegex(told, r"cut at 64 MiB, and lacks 1\d MiB; replay --core n1")
-        self.assert_crashed(told, 1)
-        core = self.folder / self.run_folder / "cores/n1.core"
-        self.assertLessEqual(core.stat().st_size, 64 << 20)
-        whole = self.plumbline("replay", self.run_folder, "--core=n1", code=VIOLATION)
-        self.assertEqual(self.values(re.search("gdb .*", whole)[0], "ballast[(80 << 20) - 1]"),
-                         ["98 'b'"])
+        command = self.assert_crashed(self.fail_seed(f"--run={TICKER} 1 80", "--faults=none"), 1)
+        self.assertEqual(self.values(command, "ballast[(80 << 20) - 1]"), ["98 'b'"])
 
-    def test_a_secret_and_a_pass_leave_none(self):
+    def test_a_pass_offers_none(self):
         self.build()
-        self.sim(f"--run={TICKER} 1; true", "--faults=none", "--out=passed")
-        self.variables["MY_TOKEN"] = "s3"
-        self.assertIn("left no core file, because that would hold a secret",
-                      self.fail_seed(f"--run=: $MY_TOKEN; {TICKER} 1", "--faults=none"))
+        self.assertNotIn("--core", self.sim(f"--run={TICKER} 1; true", "--faults=none"))
         self.assertEqual(list(self.folder.glob("**/cores")), [])
 
 

@@ -6,7 +6,7 @@ import shlex
 import subprocess
 
 import support
-from harness.cores.inspected import USAGE, Case
+from harness.cores.inspected import USAGE, VIOLATION, Case
 from support.images import entry, folder, saved, symlink, tar
 
 BUSYBOX = pathlib.Path("/bin/busybox")
@@ -79,7 +79,9 @@ class Evidence(Case):
                    "start_b() { sleep 1; exec server; }\nready() { false; }")
         told = self.sim("--server=server.sh", "--faults=none", code=USAGE)
         self.assertRegex(told, r"second .*own\.c:1")
-        command = re.search(r"open (it|this one) with: (gdb .*/b\.core)", told)[2]
+        asked = re.search(r"for its core file, run: \S*plumbline (.* --core b)", told)[1]
+        written = self.plumbline(*shlex.split(asked), code=VIOLATION)
+        command = re.search(r"gdb .*/b\.core", written)[0]
         shown = subprocess.check_output([*shlex.split(command), "-nx", "-batch", "-ex=bt"],
                                         cwd=self.folder, text=True, stderr=subprocess.STDOUT)
         self.assertRegex(shown, r"(?s)#0 .* second \(.*#1 .* in_library \(.*#2 .* main \(")

@@ -95,7 +95,7 @@ class Reuse(Node):
         self.assertIn("identical", self.plumbline("replay", RUN, code=1, MODE="right"))
 
     def test_a_secret_reaches_the_node_but_no_file(self):
-        self.write_node("os.getenv('MY_TOKEN') == 'sesame'")
+        self.write_node("os.getenv('MY_TOKEN') == 'ses' + 'ame'")
         self.run_node(0, MY_TOKEN="other")
         self.run_node(1, MY_TOKEN="sesame")
         self.assertIn("identical", self.plumbline("replay", RUN, code=1, MY_TOKEN="sesame"))

@@ -2,6 +2,7 @@
 `replay --exec` runs a command on a host."""
 
 import json
+import os
 import re
 import shlex
 import shutil

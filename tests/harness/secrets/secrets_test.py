@@ -24,7 +24,8 @@ BUSYBOX = pathlib.Path("/bin/busybox")
 PRINTS = r"""echo "with $PW, $DSN and $WORD"; printf '%s\n' "$ODD" "$PEM"; echo "${DSN##*=}"
 printf %.4s "$PW"; sleep 0.1; echo "${PW#????}"; printf '%.12s is cut\n' "$PW"
 printf "user:$PW" | base64; echo "$PW" >"$DATA/$PW"; sync"""
-ASSERTS = r"""printf '{"antithesis_assert": {"id": "%s", "condition": false, "details": ["%s"]}}\n' \
+ASSERTS = r"""
+printf '{"antithesis_assert": {"id": "%s", "condition": false, "details": ["%s"]}}\n' \
 "$PW" "$DSN" >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"""
 CLIENT = r"""client() { while read -r line; do echo "$PW" >&2
   echo "{\"type\": \"ok\", \"note\": \"$DSN\", \"server\": \"$PW\", \"results\": [\"$PW\"]}"
@@ -150,8 +151,9 @@ class Modes(WithSecrets):
         self.assert_replays()
 
     def test_crash_points(self):
-        told = self.crash('--run=echo $DSN >"$DATA/$PW"; echo $PW; echo >$DATA/b', "--max-failures=1",
-                          '--check=! grep "$PW" || grep "$DSN" "$DATA/$PW"', code=VIOLATION)
+        told = self.crash('--run=echo $DSN >"$DATA/$PW"; echo $PW; echo >$DATA/b',
+                          '--check=! grep "$PW" || grep "$DSN" "$DATA/$PW"', "--max-failures=1",
+                          code=VIOLATION)
         self.assertIn("$DATA/${PW}", told)
         self.assertEqual((self.saved_run() / "printed.txt").read_text("utf-8"), "${PW}\n")
         self.assert_has_no_hash()
@@ -204,7 +206,8 @@ class Long(WithSecrets):
                         "docker-compose is missing; run ./dev install release")
         self.write(".env", "export OF_DOT='Qz9Mark a'\nIN_LINE=Qz9Markb # a comment\n")
         self.write("prod.env", "OF_FILE=Qz9Markc\n")
-        line = "echo $$A $$PW $$OF_FILE ${IN_LINE} $$OWN ${DSN}; cat /run/secrets/key; sleep 20; exit 3"
+        line = ("echo $$A $$PW $$OF_FILE ${IN_LINE} $$OWN ${DSN}; cat /run/secrets/key; "
+                "sleep 20; exit 3")
         self.write("compose.yaml", "# YAML includes JSON.\n" + self.project(
             command=["sh", "-c", line], env_file="prod.env",
             environment=["A=pg://me:${OF_DOT}@db", "PW", "OWN=http://app:80/own"]))

@@ -6,6 +6,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -33,6 +34,16 @@ struct FolderEntry {
 };
 using Listing = std::map<std::pair<off_t, std::string>, FolderEntry>;  // by position and name
 
+// A test runner searches all folders for tests. Ours change during a campaign, so no run would
+// repeat. See hash_listing() in real/inputs.
+bool is_folder_of_results(DIR* stream, const dirent& entry) {
+  const std::string name = entry.d_name;
+  struct stat file {};
+  return (entry.d_type == DT_DIR || entry.d_type == DT_UNKNOWN) && name != "." && name != ".." &&
+         ::fstatat(::dirfd(stream), (name + "/campaigns.jsonl").c_str(), &file, 0) == 0 &&
+         find_record(file) == nullptr;
+}
+
 Listing list_from(const Mirror& mirror, const RealFile& folder, off_t position) {
   Listing entries;
   if (position >= kEndOfFolder) return entries;
@@ -40,6 +51,7 @@ Listing list_from(const Mirror& mirror, const RealFile& folder, off_t position) 
                                                    ::closedir);
   fail_unless(stream != nullptr, errno);
   while (const dirent* entry = ::readdir(stream.get())) {
+    if (is_folder_of_results(stream.get(), *entry)) continue;
     const std::string name = entry->d_name;
     const auto hash = static_cast<off_t>(mix(combine(mirror.order_of_names(), hash_name(name))) %
                                          (kEndOfFolder - 2));

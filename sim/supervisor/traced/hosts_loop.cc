@@ -130,8 +130,10 @@ class AllHosts {
       const process_note::SystemCalls calls{host.program.strace->take_lines(has_stopped)};
       host.notes.insert(host.notes.begin(), ToSimulator::encode(calls));
     }
+    std::vector<Note> answer = std::exchange(host.notes, {});
+    if (ToSimulator::holds<Stopped>(answer.back())) add_printed_stacks(host, answer.back());
     children_.end_step();
-    return std::exchange(host.notes, {});
+    return answer;
   }
 
  private:
@@ -158,6 +160,15 @@ class AllHosts {
     for (const CoreFile& core : cores_.take_written()) notes.push_back(ToSimulator::encode(core));
     notes.push_back(ToSimulator::encode(process_note::Done{}));
     return notes;
+  }
+
+  // The run has ended, so the runtimes of a deadlock may now print their stacks.
+  static void add_printed_stacks(Host& host, Note& note) {
+    auto stopped = ToSimulator::decode_as<Stopped>(note);
+    if (stopped.kind != "hang" || !is_deadlocked(host.program)) return;
+    stopped.stacks = stacks_of_program(host.program);
+    host.notes.clear();
+    note = ToSimulator::encode(stopped);
   }
 
   // What the programs do meanwhile never reaches the simulator.

@@ -152,7 +152,7 @@ frames::Stacks dump_of(Program& program, ThreadId process, int signal) {
       program.run_threads();
     }
   } catch (const Stopped& stopped) {
-    if (stopped.kind != "exit") throw;
+    if (stopped.kind != "exit" && !is_deadlocked(program)) throw;
   }
   frames::Stacks stacks = frames::read_printed_stacks(*program.dump);
   for (frames::Stack& stack : stacks) {
@@ -204,6 +204,12 @@ frames::Stacks stacks_of_threads(Program& program) {
     describe_wait(program, thread, stacks.back());
   }
   return stacks;
+}
+
+bool is_deadlocked(const Program& program) {
+  return std::ranges::all_of(program.threads, [&](const auto& one) {
+    return one.second.has_exited || program.scheduler.endless_wait_of(one.first).has_value();
+  });
 }
 
 frames::Stacks stacks_of_program(Program& program) {

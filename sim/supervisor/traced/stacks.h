@@ -29,5 +29,7 @@ frames::Stacks stacks_of_threads(Program& program);
 // The same, after those that the runtimes print on a signal, such as the goroutines of Go.
 // REQUIRES: no step is under way.
 frames::Stacks stacks_of_program(Program& program);
+// Whether each thread waits without a timeout, so that a signal can still make it print its stack.
+bool is_deadlocked(const Program& program);
 
 }  // namespace plumbline::programs::supervisor

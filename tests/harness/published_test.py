@@ -55,7 +55,7 @@ class Rows(unittest.TestCase):
             out = place.path / "out"
             results = map(json.loads, (out / "results.jsonl").read_text("utf-8").splitlines())
             return checked, [
-                (one["identity"].split("/", 3)[3], one["sentence"]
+                (one["identity"].split("/", 3)[3].partition("/with:")[0], one["sentence"]
                  + (out / one["run"] / "nodes/n1.log").read_text("utf-8", "replace"))
                 for one in results if one.get("verdict") == "violation" and one.get("run")]
 

@@ -14,6 +14,18 @@ namespace {
 
 constexpr std::size_t kShardsNamed = 20;
 
+std::vector<NamedFault> named_faults_in(const Json& list) {
+  std::vector<NamedFault> faults;
+  for (const Json& kinds : list) {
+    NamedFault fault;
+    for (const Json& kind : kinds) {
+      if (kind.is_string()) fault.push_back(kind.get<std::string>());
+    }
+    if (!fault.empty()) faults.push_back(std::move(fault));
+  }
+  return faults;
+}
+
 CampaignRecord campaign_in(const Json& json) {
   CampaignRecord record{.id = text_in(json, "id"),
                         .shard = count_in(json, "shard"),
@@ -45,6 +57,10 @@ CampaignRecord campaign_in(const Json& json) {
   if (const Json& points = member(json, "crash_points"); points.is_object())
     record.crash_points = {count_in(points, "checked"), count_in(points, "all")};
   record.crash_points_begun = count_in(member(json, "crash_points"), "begun");
+  record.crash_groups = {count_in(member(json, "crash_points"), "groups_checked"),
+                         count_in(member(json, "crash_points"), "groups")};
+  for (const auto& [name, faults] : member(json, "demands").items())
+    record.demands[name] = named_faults_in(faults);
   return record;
 }
 
@@ -119,7 +135,10 @@ std::string to_line(const CampaignRecord& record) {
   if (record.crash_points)
     json["crash_points"] = {{"checked", record.crash_points->part},
                             {"begun", record.crash_points_begun},
-                            {"all", record.crash_points->whole}};
+                            {"all", record.crash_points->whole},
+                            {"groups_checked", record.crash_groups.part},
+                            {"groups", record.crash_groups.whole}};
+  if (!record.demands.empty()) json["demands"] = record.demands;
   return dumped(json);
 }
 
@@ -235,6 +254,32 @@ void add_crash_points(const std::vector<CampaignRecord>& records, SuiteSummary& 
     note += fmt::format("; begun: {}", with_commas(newest->crash_points_begun));
   if (share.part < share.whole) note += "; rare calls came first; repeat the command to go on";
   summary.notes.insert(summary.notes.begin(), note);
+}
+
+void add_demands(const std::vector<CampaignRecord>& records, SuiteSummary& summary) {
+  // By scenario and number of shards: how far each shard has come.
+  std::map<std::pair<std::string, std::uint64_t>, std::map<std::uint64_t, Share>> groups;
+  for (const CampaignRecord& record : records) {
+    for (const auto& [name, file] : record.scenarios) {
+      if (const auto own = record.demands.find(name); own != record.demands.end()) {
+        std::vector<NamedFault>& faults = summary.demands[name];
+        faults.insert(faults.end(), own->second.begin(), own->second.end());
+      }
+      if (!record.crash_points) continue;
+      Share& furthest = groups[{name, record.shards}][record.shard];
+      if (record.crash_groups.part >= furthest.part) furthest = record.crash_groups;
+    }
+  }
+  for (const auto& [campaign, by_shard] : groups) {
+    const Share slowest = std::ranges::min_element(by_shard, {}, [](const auto& one) {
+                            return one.second.part;
+                          })->second;
+    Share& known = summary.crash_groups[campaign.first];
+    if (slowest.part >= known.part) known = slowest;
+  }
+  std::vector<CampaignRecord> in_shards = records;
+  std::erase_if(in_shards, [](const CampaignRecord& record) { return record.shards == 1; });
+  summary.lacks_shards = !incomplete_shards(in_shards).empty();
 }
 
 void add_stores(const std::vector<CampaignRecord>& records, SuiteSummary& summary) {

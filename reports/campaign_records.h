@@ -38,6 +38,8 @@ struct CampaignRecord {
   // Of `plumbline crash`, once it has ended: the points for which this shard has done its part.
   std::optional<Share> crash_points = {};
   std::uint64_t crash_points_begun = 0;
+  Share crash_groups = {};  // those that have one of `crash_points`
+  Demands demands = {};     // only those count that `scenarios` still has
 };
 
 // One line, without its end.
@@ -68,6 +70,9 @@ void add_probe_chances(const std::vector<CampaignRecord>& records, SuiteSummary&
 
 // Sets SuiteSummary::crash_points from the newest campaign, and adds a note with that share.
 void add_crash_points(const std::vector<CampaignRecord>& records, SuiteSummary& summary);
+
+// Sets what gaps_of() needs to know about the campaigns.
+void add_demands(const std::vector<CampaignRecord>& records, SuiteSummary& summary);
 
 // Fills SuiteSummary::stores. A scenario whose store no record names keeps a row of its own.
 void add_stores(const std::vector<CampaignRecord>& records, SuiteSummary& summary);

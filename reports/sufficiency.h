@@ -3,12 +3,14 @@
 #include <string>
 #include <vector>
 
+#include "reports/gap.h"
 #include "reports/suite.h"
 
 namespace plumbline::reports {
 
-// Why a campaign has tested too little to pass, with one sentence for each reason. The exit status
-// and all reports use this one judgement.
+// All that a campaign has left untested. The exit status and all reports use this one judgement.
+std::vector<Gap> gaps_of(const SuiteSummary& summary);
+// The texts of those gaps.
 std::vector<std::string> insufficiencies(const SuiteSummary& summary);
 
 }  // namespace plumbline::reports

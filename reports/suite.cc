@@ -70,6 +70,11 @@ class Collector {
     if (odd_lines_ > kOddLinesNamed) {
       note(fmt::format("{} more lines are not records of seeds", odd_lines_ - kOddLinesNamed));
     }
+    if (odd_lines_ > 0) {
+      summary_.gaps.push_back({Gap::Kind::kDamagedResults,
+                               "a damaged line of results.jsonl may have been a failure; delete "
+                               "it, and repeat the campaign's command"});
+    }
     if (!summary_.faults_impossible.empty()) {
       note(fmt::format("not tested, because the cluster cannot make these faults: {}",
                        fmt::join(summary_.faults_impossible, ", ")));
@@ -175,6 +180,7 @@ class Collector {
     add_first_writes(json, summary_.first_writes);
     probes(json);
     cautions(json, line);
+    if (line.verdict == SeedVerdict::kPass || is_failure(line.verdict)) gaps(json, line);
     if (json.contains("messages")) summary_.traffic[line.scenario].add(json);
     add_up(member(json, "excuses"), summary_.excuses);
     add_up(member(json, "cautions"), summary_.cautions);
@@ -222,6 +228,17 @@ class Collector {
       Remark& caution = cautions_[shape.substr(0, kLettersCompared)];
       if (caution.seeds++ == 0 || comes_before(line, caution.first))
         caution = {text.get<std::string>(), line, caution.seeds};
+    }
+  }
+
+  void gaps(const Json& json, const SeedLine& line) {
+    for (const Json& one : member(json, "gaps")) {
+      const std::optional<Gap::Kind> kind = gap_kind_named(text_in(one, "kind"));
+      if (!kind) continue;
+      const Gap gap{*kind, text_in(one, "text"), text_in(one, "subject")};
+      GapOfRuns& known = summary_.gaps_of_runs[line.scenario][{gap.kind, gap.subject}];
+      // The order of the lines must not decide which text is shown.
+      if (known.seeds++ == 0 || gap.text < known.gap.text) known.gap = gap;
     }
   }
 

@@ -7,10 +7,12 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "checker/history/result.h"
 #include "reports/first_writes.h"
+#include "reports/gap.h"
 #include "reports/properties.h"
 #include "reports/seed_verdict.h"
 #include "reports/share.h"
@@ -116,6 +118,16 @@ struct MatrixCell {
   std::uint64_t indeterminate = 0;
 };
 
+struct GapOfRuns {
+  Gap gap;
+  std::uint64_t seeds = 0;  // the judged ones that have it
+};
+
+// A kind of fault that the user has named, and then the kinds that may be made in its place.
+using NamedFault = std::vector<std::string>;
+// The scenarios that need a judged seed, each with the faults that must strike in one.
+using Demands = std::map<std::string, std::vector<NamedFault>>;
+
 // Everything that a suite's reports tell, added up from results.jsonl and nothing else.
 struct SuiteSummary {
   VerdictCounts verdicts{};
@@ -153,7 +165,13 @@ struct SuiteSummary {
   std::map<std::string, std::uint64_t> cautions = {};  // see checker::CheckResult::cautions
   std::optional<Share> crash_points = {};  // of `plumbline crash`, whose seeds are disks
   Properties properties = {};
-  bool lacks_shards = false;  // one is missing, or has not finished
+  // -- For gaps_of().
+  bool lacks_shards = false;   // of a campaign in several, one is missing or has not finished
+  std::vector<Gap> gaps = {};  // that need no judgement, such as a missing shard
+  // By scenario, and then by kind and subject.
+  std::map<std::string, std::map<std::pair<Gap::Kind, std::string>, GapOfRuns>> gaps_of_runs = {};
+  Demands demands = {};
+  std::map<std::string, Share> crash_groups = {};  // by scenario: those with a checked point
 
   // The rows of a report that has only one table of verdicts, and the heading of their names.
   const std::map<std::string, VerdictCounts>& rows() const {

@@ -113,6 +113,8 @@ std::string suite_json(const SuiteSummary& summary) {
                {"insufficient", insufficiencies(summary)},
                {"gone", summary.gone},
                {"notes", summary.notes}};
+  for (const Gap& gap : gaps_of(summary))
+    json["gaps"].push_back({{"kind", name_of(gap.kind)}, {"subject", gap.subject}});
   for (const auto& [name, traffic] : summary.traffic) json["traffic"][name] = traffic.json();
   if (Json properties = summary.properties.json(); !properties.empty())
     json["properties"] = std::move(properties);

@@ -40,7 +40,7 @@ jobs:
           path: ledger
           key: plumbline-ledger-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: plumbline-ledger-
-      - run: $PROGRAM sim ${SCENARIOS:+"$SCENARIOS"} --regressions "$REGRESSIONS" --seeds "$SEEDS" --time-budget 3600 --seed-base random --ledger ledger/plumbline.db --accept "$ACCEPTED" --explain 600 --artifact plumbline-night --out out/night || { test $? = 4 && echo "::warning::too little was tested; see the report"; }
+      - run: $PROGRAM sim ${SCENARIOS:+"$SCENARIOS"} --regressions "$REGRESSIONS" --seeds "$SEEDS" --time-budget 3600 --seed-base random --ledger ledger/plumbline.db --accept "$ACCEPTED" --explain 600 --artifact plumbline-night --out out/night
         env:
           # A cache can vanish. The artifact of each night has a copy of the ledger.
           PLUMBLINE_EXPECT_LEDGER: ${{ github.run_number > 1 }}

@@ -30,8 +30,7 @@ jobs:
       - run: if [ -d packages ]; then apt-get update && apt-get install -y ./packages/*.deb; fi
       - run: command -v cmake || { apt-get update && apt-get install -y --no-install-recommends cmake g++ make; }
       - run: cmake -B build -DCMAKE_BUILD_TYPE=Release && cmake --build build
-      # Whether enough was tested (status 4) is for the merge to say.
-      - run: $PROGRAM sim scenarios --regressions regressions --seeds "$SEEDS" --seed-base "$GITHUB_SHA" --shard auto --accept accepted.txt --out "$OUT" || test $? = 4
+      - run: $PROGRAM sim scenarios --regressions regressions --seeds "$SEEDS" --seed-base "$GITHUB_SHA" --shard auto --accept accepted.txt --out "$OUT"
       - uses: actions/upload-artifact@v6
         if: always()
         with:
@@ -58,7 +57,7 @@ jobs:
       - run: command -v cmake || { apt-get update && apt-get install -y --no-install-recommends cmake g++ make; }
       - run: cmake -B build -DCMAKE_BUILD_TYPE=Release && cmake --build build
       # It also appends suite.md to the summary of the job.
-      - run: $PROGRAM merge out/shard-* --out out/all --accept accepted.txt --artifact plumbline-report || { test $? = 4 && echo "::warning::too little was tested; see the report"; }
+      - run: $PROGRAM merge out/shard-* --out out/all --accept accepted.txt --artifact plumbline-report
       - uses: actions/upload-artifact@v6
         if: always()
         with:

@@ -31,7 +31,6 @@ night:
     when: always
   script:
     - $PROGRAM sim scenarios --regressions regressions --seeds "$SEEDS" --time-budget 3600 --seed-base random --ledger ledger/plumbline.db --expect-ledger --accept accepted.txt --explain 600 --artifact plumbline-night --out out/night
-  allow_failure: {exit_codes: 4} # too little was tested
   artifacts:
     name: plumbline-night
     when: always
@@ -45,7 +44,6 @@ seeds:
   parallel: 4
   script:
     - $PROGRAM sim scenarios --regressions regressions --seeds "$SEEDS" --seed-base "$CI_COMMIT_SHA" --shard auto --accept accepted.txt --out "out/shard-$CI_NODE_INDEX"
-  allow_failure: {exit_codes: 4}
   artifacts:
     when: always
     paths: [out]
@@ -55,7 +53,6 @@ report:
   rules: [{if: $CI_PIPELINE_SOURCE != "schedule", when: always}]
   script:
     - $PROGRAM merge out/shard-* --out out/all --accept accepted.txt --artifact plumbline-report
-  allow_failure: {exit_codes: 4}
   artifacts:
     name: plumbline-report
     when: always

@@ -25,7 +25,7 @@ jobs:
       - run: if [ -n "$PLUMBLINE_ARCHIVE" ]; then curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi
       - run: if [ -d packages ]; then apt-get install -y ./packages/*.deb; fi
       - run: sh -c "$BUILD"
-      - run: plumbline sim --bin "$NODE" -w broadcast --seeds "$SEEDS" --seed-base "$GITHUB_SHA" --artifact plumbline-report || { test $? = 4 && echo "::warning::too little was tested; see the report"; }
+      - run: plumbline sim --bin "$NODE" -w broadcast --seeds "$SEEDS" --seed-base "$GITHUB_SHA" --artifact plumbline-report
       - uses: actions/upload-artifact@v6
         if: always()
         with:

@@ -20,7 +20,7 @@ jobs:
       - run: curl -fsSL "${PLUMBLINE_ARCHIVE:?put the URL of the archive into this workflow}" | sudo tar -xz -C /usr/local --strip-components=1
       - run: plumbline doctor --server
       # Build or install your server here.
-      - run: plumbline sim --server server.sh --workload "$WORKLOAD" --seeds "$SEEDS" --seed-base "$GITHUB_SHA" --artifact plumbline-report || { test $? = 4 && echo "::warning::too little was tested; see the report"; }
+      - run: plumbline sim --server server.sh --workload "$WORKLOAD" --seeds "$SEEDS" --seed-base "$GITHUB_SHA" --artifact plumbline-report
       - uses: actions/upload-artifact@v6
         if: always()
         with:

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <functional>
 #include <span>
 
 #include "real/harness/hosts/host_cluster.h"
@@ -66,6 +67,11 @@ Status RealRun::run(UniqueFunction<bool()> interrupted,
   tick_ = std::move(tick);
   nemesis_ = std::make_unique<scenarios::Nemesis>(*cluster_, scenario_.faults);
   script_ = cluster_->script_run();
+  const auto run_check = std::bind_front(&RealRun::run_own_check, this);
+  if (script_ != nullptr) {
+    if (Status starts = script_->try_own_check(options_.directory, run_check); !starts)
+      return starts;
+  }
   begin();
   watch();
   while (!is_over()) cluster_->run_until([this] { return is_over(); }, seconds(1));
@@ -80,7 +86,8 @@ Status RealRun::run(UniqueFunction<bool()> interrupted,
   logs_.follow(ended_);
   if (const auto sentence = script_ == nullptr ? std::nullopt : script_->mistake())
     return Error{Errc::kInvalid, *sentence};
-  if (script_ != nullptr && done) run_own_check();
+  if (script_ != nullptr && done)
+    own_reports_ = script_->run_own_check(options_.directory, run_check);
   logs_.mask_logs();  // before the report reads them
   return done;
 }
@@ -132,17 +139,14 @@ void RealRun::read_log_line(const std::string& log, const std::string& line) {
   }
 }
 
-void RealRun::run_own_check() {
-  own_reports_ = script_->run_own_check(
-      options_.directory, [this](const ChildOptions& command) -> Result<ProcessEnd> {
-        // It must outlive the command, since its destructor waits for that.
-        const std::shared_ptr<Commands> commands = real_commands();
-        const auto check = commands->start({}, command, Commands::Lines::kLogged);
-        while (!check->ended() && !interrupted_)
-          interrupted_ = loop_.run_until(options_.interrupted, kWatchEvery);
-        if (interrupted_) return Error{Errc::kIo, "check() was interrupted"};
-        return *check->ended();
-      });
+Result<ProcessEnd> RealRun::run_own_check(const ChildOptions& command) {
+  // It must outlive the command, since its destructor waits for that.
+  const std::shared_ptr<Commands> commands = real_commands();
+  const auto check = commands->start({}, command, Commands::Lines::kLogged);
+  while (!check->ended() && !interrupted_)
+    interrupted_ = loop_.run_until(options_.interrupted, kWatchEvery);
+  if (interrupted_) return Error{Errc::kIo, "check() was interrupted"};
+  return *check->ended();
 }
 
 const char* RealRun::phase() const {

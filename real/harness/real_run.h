@@ -56,7 +56,7 @@ class RealRun {
   bool is_over();
   void follow_faults();
   void read_log_line(const std::string& log, const std::string& line);
-  void run_own_check();
+  Result<ProcessEnd> run_own_check(const ChildOptions& command);
   const char* phase() const;
   void write_role(const std::string& name, const std::string& role);
   void watch();

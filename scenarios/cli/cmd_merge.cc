@@ -68,9 +68,8 @@ Result<std::string> merged_file(const std::vector<std::string>& folders, const c
   return merger.text();
 }
 
-// Returns the sentences about shards that are incomplete. What `out` has already stays.
-Result<std::vector<std::string>> merge_folders(const MergeArguments& arguments,
-                                               std::vector<std::string>& notes) {
+// What `out` has already stays.
+Status merge_folders(const MergeArguments& arguments, std::vector<std::string>& notes) {
   std::vector<std::string> folders = arguments.folders;
   folders.push_back(arguments.out);
   const auto results = merged_file(folders, "results.jsonl", arguments.out, notes);
@@ -86,8 +85,7 @@ Result<std::vector<std::string>> merge_folders(const MergeArguments& arguments,
   }
   if (written) written = replace_file(fs::path(arguments.out) / "results.jsonl", *results);
   if (written) written = replace_file(fs::path(arguments.out) / "campaigns.jsonl", *campaigns);
-  if (!written) return written.error();
-  return reports::incomplete_shards(reports::parse_campaigns(*campaigns));
+  return written;
 }
 
 Exit run_merge(const Program& program, const MergeArguments& arguments) {
@@ -106,19 +104,18 @@ Exit run_merge(const Program& program, const MergeArguments& arguments) {
     complain(missing.front());
     return Exit::kUsage;
   }
-  std::vector<std::string> notes;
-  const auto incomplete = merge_folders(arguments, notes);
-  if (!incomplete) {
-    complain(incomplete.error().detail);
+  std::vector<std::string> damages;
+  if (const Status merged = merge_folders(arguments, damages); !merged) {
+    complain(merged.error().detail);
     return Exit::kInfrastructure;
   }
-  missing.insert(missing.end(), incomplete->begin(), incomplete->end());
-  notes.insert(notes.begin(), missing.begin(), missing.end());
-  context->notes = notes;
+  for (const std::string& text : missing)
+    context->gaps.push_back({reports::Gap::Kind::kMissingShard, text});
+  for (const std::string& text : damages)
+    context->gaps.push_back({reports::Gap::Kind::kDamagedResults, text});
   catch_interrupts();
   const Exit exit = write_reports(arguments.out, arguments.report, *context);
-  return worst(worst(exit, append_job_summary(arguments.out)),
-               missing.empty() ? Exit::kPassed : Exit::kInfrastructure);
+  return worst(exit, append_job_summary(arguments.out));
 }
 
 }  // namespace

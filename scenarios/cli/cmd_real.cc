@@ -14,6 +14,7 @@
 #include "real/harness/real_run.h"
 #include "real/harness/server/own_check.h"
 #include "real/harness/server/own_workload.h"
+#include "reports/sufficiency.h"
 #include "reports/suite_formats.h"
 #include "reports/terminal.h"
 #include "reports/text.h"
@@ -26,6 +27,7 @@
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/suite_reports.h"
 #include "scenarios/cli/terminal.h"
+#include "scenarios/run/identity.h"
 #include "scenarios/run/run_directory.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
@@ -138,17 +140,9 @@ Status stretch(Scenario& scenario, std::int64_t seconds) {
                "--time " + std::to_string(seconds) + ": " + scenario.name + ": " + problem};
 }
 
-Exit exit_of(RunVerdict verdict) {
-  switch (verdict) {
-    case RunVerdict::kPass: return Exit::kPassed;
-    case RunVerdict::kViolation:
-    case RunVerdict::kCrash:
-    case RunVerdict::kLiveness: return Exit::kViolation;
-    case RunVerdict::kIndeterminate: return Exit::kIndeterminate;
-    case RunVerdict::kNondeterminism: return Exit::kNondeterminism;
-    case RunVerdict::kInfrastructure: return Exit::kInfrastructure;
-  }
-  return Exit::kInfrastructure;
+// An interrupted run counts only if it has already failed.
+bool has_result(const RunResult& result) {
+  return !interrupted() || result.verdict != RunVerdict::kIndeterminate;
 }
 
 // One scenario, from drawing it to its files.
@@ -166,7 +160,7 @@ class RealJob {
     directory_ = fs::path(arguments_.out) / run_;
   }
 
-  // Appends its line of results.jsonl to `results`.
+  // Appends its line of results.jsonl to `results`. The status is only about what has no line.
   Exit run(const FaultDemands& demands, std::string& results);
 
  private:
@@ -223,7 +217,7 @@ Status RealJob::save(const RunResult& result) const {
   if (!written) return written;
   if (const Status saved = setup_.save(directory_); !saved) return saved;
   std::ofstream results(fs::path(arguments_.out) / "results.jsonl", std::ios::app);
-  results << scenarios::to_json(line_of(result)) << std::endl;
+  if (has_result(result)) results << scenarios::to_json(line_of(result)) << std::endl;
   if (!results) return Error{Errc::kIo, "cannot write " + arguments_.out + "/results.jsonl"};
   if (arguments_.keep_data) return {};
   std::error_code ignored;
@@ -291,20 +285,19 @@ Exit RealJob::run(const FaultDemands& demands, std::string& results) {
   }
   RunResult result = run.judge();
   apply_demands(demands, result);
-  results += scenarios::to_json(line_of(result)) + "\n";
+  if (has_result(result)) results += scenarios::to_json(line_of(result)) + "\n";
   if (const Status saved = save(result); !saved) {
     complain(saved.error().message());
-    return worst(Exit::kInfrastructure, exit_of(result.verdict));
+    return Exit::kInfrastructure;
   }
   print(result, run);
-  const Exit exit = exit_of(result.verdict);
-  if (arguments_.keep_running && exit == Exit::kViolation && !interrupted()) {
+  if (arguments_.keep_running && !scenarios::kind_of_failure(result).empty() && !interrupted()) {
     std::fflush(stdout);
     print_note("\nThe cluster stays up until you press Ctrl-C. To enter a host:\n%s",
                run.describe_hosts().c_str());
     while (!interrupted()) ::usleep(50'000);
   }
-  return interrupted() && exit != Exit::kViolation ? Exit::kInterrupted : exit;
+  return Exit::kPassed;
 }
 
 Status check_setup(RealSetup& setup, const scenarios::System& system, const Scenario& scenario) {
@@ -421,15 +414,22 @@ Exit run_real(const Program& own, RealArguments arguments) {
     exit = worst(exit, own_exit);
     if (own_exit == Exit::kUsage) break;
   }
-  if (results.empty()) return exit;
+  if (results.empty()) return interrupted() ? Exit::kInterrupted : exit;
   const reports::SuiteSummary summary = reports::summarize(results);
   const Status written = write_suite_reports(arguments.out, summary);
   if (seeds->count > 1 && arguments.format != "json") {
     print_text("\n%s\nreport: %s\n", reports::suite_table(summary, {}).c_str(),
                (fs::path(arguments.out) / "suite.html").c_str());
+  } else if (arguments.format != "json") {
+    for (const reports::Gap& gap : reports::gaps_of(summary)) {
+      // The verdict of the run has said that.
+      if (gap.kind != reports::Gap::Kind::kIndeterminateSeeds)
+        print_text("too little was tested: %s\n", gap.text.c_str());
+    }
   }
   if (!written) complain(written.error().detail);
-  return written ? exit : worst(exit, Exit::kInfrastructure);
+  exit = worst(worst(exit, exit_of(summary)), written ? Exit::kPassed : Exit::kInfrastructure);
+  return interrupted() && exit != Exit::kViolation ? Exit::kInterrupted : exit;
 }
 
 void add_server_options(CLI::App& command, RealSetup& setup) {

@@ -62,6 +62,7 @@ struct SimArguments {
   std::string shard = "1/1";
   std::string determinism = "0";
   bool names_determinism = false;
+  bool names_faults = false;
   std::string out = "out";
   std::string plant;
   unsigned jobs = scenarios::usable_processors();
@@ -237,6 +238,13 @@ reports::CampaignRecord campaign_record(const Program& program, const SimArgumen
                   : "the " + reports::counted(options.count, "seed") + " from " +
                         scenarios::seed_text(options.first_seed);
   record.id += " (suite " + hex16(hash).substr(0, 8) + ")";
+  // A sample of all stores, or one seed of a suite, does not ask for each scenario.
+  if (!tests_all_stores(program, arguments) && options.count > 0 &&
+      (arguments.seed.empty() || options.suite.size() == 1)) {
+    for (const scenarios::Scenario& one : options.suite)
+      record.demands[one.name] =
+          arguments.names_faults ? demanded_faults(one) : std::vector<reports::NamedFault>();
+  }
   if (std::ranges::all_of(options.suite, has_program)) {
     for (const scenarios::Scenario& one : options.suite) {
       for (const std::string& name : one.probes) record.probes.push_back({name, true});
@@ -299,6 +307,7 @@ Status run_campaign(CampaignOptions options, const TerminalOptions& terminal,
   if (ran) print_progress("%s", progress.finish(done(end), end.failures, elapsed()).c_str());
   if (counts_points) record.crash_points = {end.points_done, end.points};
   record.crash_points_begun = end.points_begun;
+  record.crash_groups = {end.groups_done, end.groups};
   for (const std::string& run : end.abandoned) {
     complain(run + " was still running, and has no verdict; repeat the command to run it again");
   }
@@ -366,6 +375,7 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
     context.notes.push_back(hint);
   context.probes = record.probes;
   context.jobs = arguments.jobs;
+  context.needs_all_shards = false;
   Exit exit = report_campaign(arguments, record, context);
   // The summary of a campaign in shards comes from their merge.
   if (record.shards == 1) exit = worst(exit, append_job_summary(arguments.out));
@@ -482,6 +492,7 @@ void make_front_of_sim(CLI::App& command, Program& program,
   add_campaign_options(&command, program, arguments.get(), *arguments->seeds);
   command.callback([arguments, &command, make = add_options(command), &program] {
     arguments->names_determinism = command.count("--check-determinism") > 0;
+    arguments->names_faults = command.count("--faults") > 0;
     // Otherwise the results of other workloads would count for the exit status.
     if (CLI::Option* const out = command.get_option("--out"); out->count() == 0)
       out->add_result("out/" +
@@ -530,6 +541,7 @@ void add_sim(CLI::App& app, Program& program) {
   if (program.add_server_options) make_suite = program.add_server_options(*command, program);
   command->callback([arguments, command, make, make_suite, &program] {
     arguments->names_determinism = command->count("--check-determinism") > 0;
+    arguments->names_faults = make && command->count("--faults") > 0;
     program.exit = make && command->count("--bin") > 0
                        ? run_bin(program, *arguments, make)
                        : run_made_suite(program, *arguments, make_suite(arguments->scenarios));

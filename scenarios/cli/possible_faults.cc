@@ -79,6 +79,23 @@ std::set<FaultKind> named_kinds(const Scenario& scenario) {
   return kinds;
 }
 
+std::vector<reports::NamedFault> demanded_faults(const Scenario& scenario) {
+  using enum FaultKind;
+  std::set<FaultKind> kinds = named_kinds(scenario);
+  if (scenario.has_server() && !scenario.program->server->own_faults.empty()) kinds.insert(kOwn);
+  const bool spares = scenario.has_server() && !scenario.program->server->spared.empty();
+  const bool alternates = scenario.program && scenario.program->fault_interval_ms;
+  std::vector<reports::NamedFault> faults;
+  for (const FaultKind kind : kinds) {
+    reports::NamedFault& one = faults.emplace_back(1, name_of(kind));
+    if (spares && kind == kKillAll) one.emplace_back(name_of(kKill));
+    if (spares && kind == kPowerLossAll) one.emplace_back(name_of(kPowerLoss));
+    if (alternates && kind == kPartition)
+      one.insert(one.end(), {name_of(kBridgePartition), name_of(kPartialPartition)});
+  }
+  return faults;
+}
+
 Status check_simulated_faults(const scenarios::Systems& systems, const Scenario& scenario) {
   // What a cluster can do may depend on its options, so both ends of their ranges are tried.
   for (const auto end : {&scenarios::Range::low, &scenarios::Range::high}) {

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <set>
+#include <vector>
 
 #include "nodes/base/result.h"
+#include "reports/suite.h"
 #include "scenarios/cli/real_setup.h"
 #include "scenarios/system/systems.h"
 
@@ -13,6 +15,9 @@ namespace plumbline::cli {
 
 // The kinds in the scenario's list of faults and in that of its swarm.
 std::set<scenarios::FaultKind> named_kinds(const scenarios::Scenario& scenario);
+
+// Of a scenario that --faults has made: those that must strike in its campaign.
+std::vector<reports::NamedFault> demanded_faults(const scenarios::Scenario& scenario);
 
 Status check_simulated_faults(const scenarios::Systems& systems,
                               const scenarios::Scenario& scenario);

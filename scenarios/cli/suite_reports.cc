@@ -45,24 +45,6 @@ void write_run_pages(const std::string& out, const reports::SuiteSummary& summar
   }
 }
 
-Exit exit_of(const reports::SuiteSummary& summary) {
-  using reports::SeedVerdict;
-  const auto count = [&](SeedVerdict verdict) {
-    return reports::count_of(summary.verdicts, verdict);
-  };
-  if (summary.total() == 0) return Exit::kNothingRan;
-  Exit exit = Exit::kPassed;
-  if (!reports::insufficiencies(summary).empty()) exit = worst(exit, Exit::kIndeterminate);
-  if (count(SeedVerdict::kInfrastructure) > 0) exit = worst(exit, Exit::kInfrastructure);
-  for (const reports::Cluster& cluster : summary.clusters) {
-    if (cluster.property == scenarios::kUnsupportedProgram) exit = worst(exit, Exit::kUsage);
-  }
-  const std::optional<SeedVerdict> open = summary.worst_open_failure();
-  if (!open) return exit;
-  return worst(exit,
-               *open == SeedVerdict::kNondeterminism ? Exit::kNondeterminism : Exit::kViolation);
-}
-
 // The same for a campaign that is continued or reported again, but not for a new one with the same
 // seeds: a line has the processor time of its run.
 std::string ledger_key_of(const std::string& out) {
@@ -131,6 +113,24 @@ Status follow_up(const FollowUp& campaign, const ReportArguments& arguments, Rep
 }
 
 }  // namespace
+
+Exit exit_of(const reports::SuiteSummary& summary) {
+  using reports::SeedVerdict;
+  Exit exit = summary.total() == 0 ? Exit::kNothingRan : Exit::kPassed;
+  for (const reports::Gap& gap : reports::gaps_of(summary)) {
+    const bool is_of_machine = gap.kind == reports::Gap::Kind::kMissingShard;
+    exit = worst(exit, is_of_machine ? Exit::kInfrastructure : Exit::kIndeterminate);
+  }
+  if (reports::count_of(summary.verdicts, SeedVerdict::kInfrastructure) > 0)
+    exit = worst(exit, Exit::kInfrastructure);
+  for (const reports::Cluster& cluster : summary.clusters) {
+    if (cluster.property == scenarios::kUnsupportedProgram) exit = worst(exit, Exit::kUsage);
+  }
+  const std::optional<SeedVerdict> open = summary.worst_open_failure();
+  if (!open) return exit;
+  return worst(exit,
+               *open == SeedVerdict::kNondeterminism ? Exit::kNondeterminism : Exit::kViolation);
+}
 
 Status write_suite_reports(const fs::path& out, const reports::SuiteSummary& summary) {
   Status written = replace_file(out / "suite.json", reports::suite_json(summary));
@@ -232,7 +232,12 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   reports::set_folder(out, summary);
   reports::add_portable_replays(campaigns, arguments.artifact, summary);
   reports::add_probe_chances(campaigns, summary);
-  summary.lacks_shards = !reports::incomplete_shards(campaigns).empty();
+  reports::add_demands(campaigns, summary);
+  summary.gaps.insert(summary.gaps.end(), context.gaps.begin(), context.gaps.end());
+  if (context.needs_all_shards) {
+    for (const std::string& text : reports::incomplete_shards(campaigns))
+      summary.gaps.push_back({reports::Gap::Kind::kMissingShard, text});
+  }
   reports::add_stores(campaigns, summary);
   reports::add_crash_points(campaigns, summary);
   if (!campaigns.empty()) summary.occasion = {campaigns.back().commit, campaigns.back().date};

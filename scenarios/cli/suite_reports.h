@@ -46,7 +46,15 @@ struct ReportContext {
   std::vector<reports::Acceptance> acceptances = {};
   std::set<std::string> left_out = {};  // scenarios whose results do not count
   bool prints_summary = true;
+  std::vector<reports::Gap> gaps = {};  // that the files of the directory do not show
+  // False for a campaign that has just run. It answers neither for the other shards, nor for an
+  // earlier campaign that was interrupted.
+  bool needs_all_shards = true;
 };
+
+// The exit status of a campaign, for each command that runs or reports one. It is kPassed only if
+// no failure is open and reports::gaps_of() is empty.
+Exit exit_of(const reports::SuiteSummary& summary);
 
 // Reads the files that the arguments name. To be called before anything runs or is written: a
 // mistake then costs no campaign, and the baseline may be in the same directory. Errors: kInvalid.

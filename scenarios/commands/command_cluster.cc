@@ -202,6 +202,7 @@ void CommandCluster::revise_verdict(RunResult& result) const {
   result.cautions = command_->cautions();
   if (crashed_ ? last_->has_succeeded() : last_->has_exited_with_0()) {
     programs::replace_verdict(result, RunVerdict::kPass, "", "");
+    result.gaps = command_->gaps();
     return tally_.add_doubts(result);
   }
   const bool is_judged = crashed_ && (last_->end || last_->stopped->kind == "hang");

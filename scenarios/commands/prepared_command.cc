@@ -8,6 +8,7 @@
 #include "real/harness/launch_command.h"
 #include "real/inputs/variables.h"
 #include "scenarios/commands/test_reports.h"
+#include "scenarios/crash_points/ruins.h"
 #include "scenarios/crash_points/saved_case.h"
 #include "scenarios/programs/failures/crash_report.h"
 #include "scenarios/programs/failures/failure.h"
@@ -29,6 +30,18 @@ constexpr Duration kTrialOfTest = seconds(1);
 bool does_not_start(const Outcome& outcome) {
   return outcome.end && !outcome.end->by_signal &&
          (outcome.end->code == 126 || outcome.end->code == 127);
+}
+
+// In a pipe or a list, the status of a missing program is lost, and only the shell's message shows
+// it. A script that the line calls may look for optional programs, so those do not count.
+bool lacks_program(const Errand& errand, const Outcome& outcome) {
+  std::istringstream lines(outcome.log);
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with("/bin/sh: ") || !line.ends_with("not found")) continue;
+    line.erase(line.rfind(": "));
+    if (errand.line.find(line.substr(line.rfind(' ') + 1)) != std::string::npos) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -146,6 +159,8 @@ Status PreparedCommand::record_work() {
   if (log_->calls().size() > kCallsMax)
     return Error{Errc::kInvalid, "the work changes files more than 1,000,000 times; shorten it"};
   if (!work_.has_succeeded()) return refuse(work(), "the work fails without any fault", work_, "");
+  if (lacks_program(work(), work_))
+    return refuse(work(), "the work ends although one of its programs is missing", work_, "");
   if (!log_->calls().empty()) return {};
   return Error{
       Errc::kInvalid,
@@ -157,6 +172,8 @@ Status PreparedCommand::try_check(std::size_t point, const char* advice) {
   const std::shared_ptr<const sim::DiskState> disk = point == 0 ? setup_.disk : work_.disk;
   const Errand errand = check(crash::crash_copy(*disk, {}).disk, point == 0 ? "" : work_.output);
   const Outcome outcome = run(errand, &inputs_);
+  if (outcome.has_succeeded() && lacks_program(errand, outcome))
+    return refuse(errand, "the check ends although one of its programs is missing", outcome, "");
   if (outcome.has_succeeded()) return {};
   return refuse(errand,
                 point == 0 ? "the check fails before the work has begun"
@@ -165,10 +182,21 @@ Status PreparedCommand::try_check(std::size_t point, const char* advice) {
 }
 
 void PreparedCommand::find_cautions() {
-  if (run(check(*setup_.disk, work_.output), &inputs_).has_succeeded()) {
-    cautions_.emplace_back(
-        "the check also passes if the whole work is lost, so it cannot find a lost write; let the "
-        "work print what is durable, and compare with that");
+  const auto is_wrong = [this](const sim::DiskState& disk) {
+    Errand errand = check(disk, work_.output);
+    errand.may_last = true;
+    return !run(std::move(errand), &inputs_).has_succeeded();
+  };
+  if (!is_wrong(*setup_.disk)) {
+    if (crash::rejects_a_ruin(*setup_.disk, crash::crash_copy(*work_.disk, {}).disk, is_wrong)) {
+      cautions_.emplace_back(
+          "the check also passes if the whole work is lost, so it judges atomicity, but not "
+          "durability; for that, let the work print what is durable, and compare with it");
+    } else {
+      gaps_.push_back({scenarios::Gap::Kind::kBlindCheck,
+                       "the check cannot fail: it also passes if the files of the work are lost, "
+                       "empty or full of garbage; let it read them, and fail by its exit status"});
+    }
   }
   if (std::ranges::count(work_.output, '\n') > 1 && log_->points().rbegin()[1].acks == 0) {
     cautions_.emplace_back(
@@ -190,6 +218,8 @@ Status PreparedCommand::run_preflight() {
   trial.limit = std::min(trial.limit, kTrialOfTest);
   trial.may_last = true;
   const Outcome outcome = run(trial, &inputs_);
+  if (outcome.has_succeeded() && lacks_program(trial, outcome))
+    return refuse(trial, "the command ends although one of its programs is missing", outcome, "");
   const bool starts = outcome.end ? !does_not_start(outcome) : outcome.stopped->kind == "hang";
   return starts ? Status() : refuse(trial, "the command does not start", outcome, "");
 }

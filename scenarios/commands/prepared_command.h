@@ -10,6 +10,7 @@
 #include "scenarios/commands/command_host.h"
 #include "scenarios/crash_points/call_log.h"
 #include "scenarios/crash_points/plan.h"
+#include "scenarios/run/run_result.h"
 #include "scenarios/spec/scenario.h"
 
 namespace plumbline::commands {
@@ -29,6 +30,7 @@ class PreparedCommand {
   const real::Inputs& inputs() const { return inputs_; }
   // What the preflight has found about the weakness of the check.
   const std::vector<std::string>& cautions() const { return cautions_; }
+  const std::vector<scenarios::Gap>& gaps() const { return gaps_; }
   const hosts::Options& hosts() const { return hosts_; }
   Errand work() const;
 
@@ -62,6 +64,7 @@ class PreparedCommand {
   hosts::Options hosts_;
   real::Inputs inputs_;
   std::vector<std::string> cautions_;
+  std::vector<scenarios::Gap> gaps_;
   std::optional<Errand> failed_;
   Outcome setup_;
   Outcome work_;

@@ -71,6 +71,7 @@ void Plan::add_source(Source source) {
     }
   }
   source.names = std::make_shared<CallNames>(log, folder_);
+  if (!is_recovery) groups_ = groups.size();
   sources_.push_back(std::move(source));
 }
 
@@ -88,7 +89,7 @@ void Plan::add_failures(std::size_t call) {
                                     .failing_call = static_cast<std::int64_t>(call),
                                     .failure = static_cast<std::int64_t>(failure),
                                     .failing = sources_.front().names->name_of_call(call)};
-    cases_.push_back({spec, points_done_});
+    cases_.push_back({spec, points_done_, groups_done_.size()});
   }
 }
 
@@ -108,7 +109,7 @@ bool Plan::add_disks(const Turn& turn) {
     if (depth_of(all, i) != turn.depth) continue;
     const std::uint64_t hash = sim::hash_files(crash_copy(*disk, all[i]).disk);
     if (!seen_.emplace(hash, source.log->points()[turn.point].acks).second) continue;
-    cases_.push_back({{.points = source.before}, points_done_});
+    cases_.push_back({{.points = source.before}, points_done_, groups_done_.size()});
     cases_.back().spec.points.push_back(
         {static_cast<std::int64_t>(turn.point), static_cast<std::int64_t>(i), std::ssize(all),
          turn.point == 0 ? std::nullopt
@@ -137,10 +138,15 @@ scenarios::CrashSeed Plan::draw(std::uint64_t seed) {
     const Turn turn = turns_.extract(turns_.begin()).value();
     if (fails_calls_) add_failures(turn.point);
     // The points of a run that does not repeat stay unchecked, and the report shows that.
-    if ((fails_calls_ || add_disks(turn)) && turn.source == 0) ++points_done_;
+    if ((fails_calls_ || add_disks(turn)) && turn.source == 0) {
+      ++points_done_;
+      groups_done_.insert(group_of(*sources_.front().log, turn.point));
+    }
   }
-  if (seed == 0 || seed > cases_.size()) return {std::nullopt, points_, points_done_};
-  return {cases_[seed - 1].spec, points_, cases_[seed - 1].points_before};
+  if (seed == 0 || seed > cases_.size())
+    return {std::nullopt, points_, points_done_, groups_, groups_done_.size()};
+  const Case& one = cases_[seed - 1];
+  return {one.spec, points_, one.points_before, groups_, one.groups_before};
 }
 
 }  // namespace plumbline::crash

@@ -57,6 +57,7 @@ class Plan {
   struct Case {
     scenarios::CrashSpec spec;
     std::uint64_t points_before;
+    std::uint64_t groups_before;
   };
 
   std::string group_of(const CallLog& log, std::size_t point) const;
@@ -74,6 +75,8 @@ class Plan {
   std::vector<Case> cases_;
   std::uint64_t points_ = 0;  // of the work
   std::uint64_t points_done_ = 0;
+  std::uint64_t groups_ = 0;  // of the work
+  std::set<std::string> groups_done_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> seen_;       // hashes of disks, with their acks
   std::set<std::pair<std::set<std::string>, bool>> recoveries_;  // their kinds of calls; any acks
 };

@@ -70,8 +70,9 @@ bool Campaign::draw_crash(std::uint64_t number) {
   const CrashSeed seed = options_.systems->of(scenario).draw_crash(
       scenario, options_.first_seed + number - options_.regressions.size());
   progress_.points = seed.points;
+  progress_.groups = seed.groups;
   // A campaign that begins at a later seed has left out the rarest points.
-  if (options_.first_seed == 1) points_drawn_ = seed.points_before;
+  if (options_.first_seed == 1) points_drawn_ = seed;
   if (seed.drawn && seed.drawn->points.size() < 2)
     points_begun_.insert(seed.drawn->failing_call ? *seed.drawn->failing_call
                                                   : seed.drawn->points.front().calls);
@@ -81,7 +82,9 @@ bool Campaign::draw_crash(std::uint64_t number) {
 }
 
 void Campaign::count_points() {
-  progress_.points_done = open_points_.empty() ? points_drawn_ : open_points_.begin()->second;
+  const CrashSeed& first_open = open_points_.empty() ? points_drawn_ : open_points_.begin()->second;
+  progress_.points_done = first_open.points_before;
+  progress_.groups_done = first_open.groups_before;
 }
 
 std::optional<std::pair<std::uint64_t, SeedJob>> Campaign::next_job() {
@@ -206,7 +209,10 @@ Status Campaign::run(const std::function<bool()>& interrupted,
                      ForkPool::Job([job = std::move(next->second)] { return run_seed(job); }));
   };
   const auto finish = [&](std::uint64_t number, const JobEnd& end) {
-    record(end.has_answer() ? end.answer : line_of_dead_job(job(number), end), end.cpu_us, pool);
+    std::string line = end.has_answer() ? end.answer : line_of_dead_job(job(number), end);
+    if (interrupted() && reports::text_in(reports::parsed(line), "verdict") == "infrastructure")
+      return progress_.abandoned.push_back(run_name(job(number).request));
+    record(std::move(line), end.cpu_us, pool);
     // A report shows the lowest seeds of a failure, which those of regressions need not be.
     if (end.has_answer() && number >= options_.regressions.size())
       count_saved_assertions(end.answer);

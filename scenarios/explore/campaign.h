@@ -54,7 +54,7 @@ struct CampaignProgress {
   // Of the corpus of another build: entries that still reach their signature, and the others.
   std::uint64_t entries_kept = 0;
   std::uint64_t entries_dropped = 0;
-  // The names of the runs that an interrupt has killed. They have no line.
+  // The names of the runs that an interrupt has cut short. They have no line.
   std::vector<std::string> abandoned = {};
   // About the failures whose second run has met the time limit.
   std::vector<std::string> notes = {};
@@ -64,6 +64,8 @@ struct CampaignProgress {
   std::uint64_t points = 0;
   std::uint64_t points_done = 0;
   std::uint64_t points_begun = 0;  // at least one of their cases
+  std::uint64_t groups = 0;
+  std::uint64_t groups_done = 0;  // with one of `points_done`
 };
 
 // The job of one seed of the campaign.
@@ -79,7 +81,7 @@ class Campaign {
   explicit Campaign(CampaignOptions options) : options_(std::move(options)) {}
 
   // Errors: kIo when results cannot be written. Once `interrupted` holds, running seeds get two
-  // seconds to end. Those of a program are then judged as far as they have come.
+  // seconds to end. Those of a program then get a line only if they have already failed.
   Status run(const std::function<bool()>& interrupted,
              const std::function<void(const CampaignProgress&)>& tick);
   const CampaignProgress& progress() const { return progress_; }
@@ -112,9 +114,9 @@ class Campaign {
   // Of the crash points that have failed so far, and of the assertions that have enough saved runs.
   std::set<std::string> identities_;
   std::map<std::string, std::size_t> saved_runs_;  // of assertions, by identity
-  // CrashSeed::points_before of the jobs that run, and of the newest one.
-  std::map<std::uint64_t, std::uint64_t> open_points_;
-  std::uint64_t points_drawn_ = 0;
+  // Of the jobs that have no line yet, and of the newest one.
+  std::map<std::uint64_t, CrashSeed> open_points_;
+  CrashSeed points_drawn_;
   std::set<std::int64_t> points_begun_;
   LineFile results_;
   Status written_;  // the first error ends the campaign

@@ -260,7 +260,10 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
     std::filesystem::remove(again, ignored);
     std::filesystem::remove(directory, ignored);  // only if it is empty
   }
-  const bool has_files = result.verdict != RunVerdict::kPass && !is_known();
+  // Such a run has passed, and only its second run was prevented, as by an interrupt.
+  const bool is_unconfirmed =
+      result.verdict == RunVerdict::kInfrastructure && result.property == "determinism";
+  const bool has_files = result.verdict != RunVerdict::kPass && !is_known() && !is_unconfirmed;
   std::vector<FurtherFailure> further = save_further_failures(job, result, run.cluster());
   if (has_files) {
     const Status written = write_run_directory(directory.string(), file, result, run.cluster());

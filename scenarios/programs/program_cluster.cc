@@ -10,6 +10,7 @@
 #include "scenarios/programs/latencies.h"
 #include "scenarios/programs/program_node.h"
 #include "scenarios/run/run_inputs.h"
+#include "scenarios/spec/fault_kinds.h"
 #include "sim/vitals.h"
 
 namespace plumbline::programs {
@@ -157,6 +158,13 @@ void ProgramCluster::add_to(scenarios::RunResult& result) const {
 checker::CheckResult ProgramCluster::check_history(const checker::CheckOptions&) const {
   return failure_ ? checker::CheckResult()
                   : check_workload(scenario(), masked_history(scenario(), recorder().history()));
+}
+
+// Most nodes have no disk, and its faults then test nothing.
+void ProgramCluster::revise_faults(scenarios::RunResult& result) const {
+  for (auto& [kind, tally] : result.faults) {
+    if (!has_used_disk_ && family_of(kind) == scenarios::FaultFamily::kDisk) tally.struck = 0;
+  }
 }
 
 void ProgramCluster::revise_verdict(scenarios::RunResult& result) const {

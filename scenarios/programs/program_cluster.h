@@ -32,6 +32,7 @@ class ProgramCluster final : public scenarios::SimCluster, public Inspectable {
   RefusedWrite& refused_write() { return refused_write_; }
   std::uint64_t futures_begun() const { return futures_begun_; }
   void count_probe(const std::string& name) { ++probes_[name]; }
+  void note_use_of_disk() { has_used_disk_ = true; }
   // Keeps what the step has read from the machine, its records and its log. Returns the node's own
   // lines.
   std::string note_step(NodeId node, const Step& step);
@@ -53,6 +54,7 @@ class ProgramCluster final : public scenarios::SimCluster, public Inspectable {
   void note_future() override { ++futures_begun_; }
   void add_to(scenarios::RunResult& result) const override;
   checker::CheckResult check_history(const checker::CheckOptions& options) const override;
+  void revise_faults(scenarios::RunResult& result) const override;
   void revise_verdict(scenarios::RunResult& result) const override;
   std::vector<scenarios::AssertionResult> asserted() const override { return tally_.results(); }
   std::map<std::string, std::string> further_files() const override;
@@ -67,6 +69,7 @@ class ProgramCluster final : public scenarios::SimCluster, public Inspectable {
   Arrivals arrivals_{*this};
   std::map<std::string, checker::History> logs_;
   bool is_interrupted_ = false;
+  bool has_used_disk_ = false;
   std::uint64_t futures_begun_ = 0;
   std::map<std::string, std::uint64_t> probes_;
   std::set<std::string> input_paths_;

@@ -31,6 +31,7 @@ ProgramNode::ProgramNode(World& world, ProgramCluster& cluster)
       setup_(setup_requests(cluster.scenario(), world.self.value)) {
   world.tasks.spawn("disk", [this](Yield& yield) {
     while (const std::optional<Message> request = disk_requests_.pop(yield)) {
+      cluster_.note_use_of_disk();
       const Json answer = serve_disk(yield, world_.disk, request->body);
       if (member(answer, "code") == kCrash) has_disk_error_ = true;
       step(line_of(reply_to(*request, answer)));

@@ -311,6 +311,10 @@ std::string to_json(const ResultLine& line) {
   add_counts(json, result);
   add_assertions(json, line);
   if (!result.cautions.empty()) json["notes"] = result.cautions;
+  for (const Gap& gap : result.gaps) {
+    json["gaps"].push_back(
+        {{"kind", reports::name_of(gap.kind)}, {"subject", gap.subject}, {"text", gap.text}});
+  }
   if (!result.excuses.empty()) json["excuses"] = result.excuses;
   if (!result.skipped.empty()) json["skipped"] = result.skipped;
   json["durable_images_checked"] = result.durable_images_checked;

@@ -9,12 +9,14 @@
 #include "checker/history/history.h"
 #include "checker/verdict/verdict.h"
 #include "nodes/base/time.h"
+#include "reports/gap.h"
 #include "scenarios/run/violation.h"
 #include "scenarios/spec/scenario.h"
 
 namespace plumbline::scenarios {
 
 class Nemesis;
+using reports::Gap;
 
 enum class RunVerdict {
   kPass,
@@ -122,10 +124,11 @@ struct RunResult {
   std::map<std::string, std::uint64_t> inputs = {};  // see real/inputs/inputs.h
   bool has_all_inputs = false;                       // otherwise some program was not traced
   std::map<std::string, std::uint64_t> logs = {};    // a hash of all that each one got
-  // What the run has not established, and what else a reader of the verdict should know.
+  // What a reader of the verdict should know. It never changes the exit status; a gap does.
   std::vector<std::string> cautions = {};
   std::vector<AssertionResult> assertions = {};  // see assertion_verdict.h
   bool passes_otherwise = false;                 // only assertions have failed
+  std::vector<Gap> gaps = {};                    // at most one for each kind and subject
 };
 
 // Adds up what became of the operations and of the faults.

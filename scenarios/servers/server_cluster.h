@@ -16,6 +16,7 @@
 #include "scenarios/assertions/tally.h"
 #include "scenarios/crash_points/call_log.h"
 #include "scenarios/crash_points/finding.h"
+#include "scenarios/explore/temporary_folder.h"
 #include "scenarios/programs/failures/inspectable.h"
 #include "scenarios/programs/failures/remarks.h"
 #include "scenarios/run/encounters.h"
@@ -211,6 +212,9 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   bool is_awaited(NodeId node) const;
 
   void judge(scenarios::RunResult& result) const;
+  Result<harness::ProcessEnd> run_own_check(const scenarios::TemporaryFolder& folder,
+                                            harness::ChildOptions command) const;
+  Status try_own_check() const;
   void judge_by_script(scenarios::RunResult& result) const;
   // After the run, because it may end their programs.
   frames::Stacks take_stacks(const scenarios::RunResult& result) const;

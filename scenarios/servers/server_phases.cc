@@ -30,7 +30,7 @@ Status ServerCluster::run_preflight() {
   const auto has_passed = [this] { return run_ && run_->phase() == Phase::kFaults; };
   simulation().run_until(has_passed);
   nemesis_ = nullptr;
-  if (has_passed()) return {};
+  if (has_passed()) return try_own_check();
   std::optional<programs::Failure> failed = failure();
   if (failed && failed->verdict == scenarios::RunVerdict::kLiveness)
     failed->stacks = take_stacks({});
@@ -55,7 +55,9 @@ void ServerCluster::begin_run() {
   encounters_.emplace(
       *this, nemesis_->torment(),
       scenarios::Encounters::Options{
-          .counts_writes_of = [this](NodeId node) { return run_->counts_writes_of(node); },
+          // Without clients, a service may write all its data when it starts.
+          .counts_writes_of =
+              [this](NodeId node) { return has_test_commands() || run_->counts_writes_of(node); },
           .data_prefix = area_of({}).prefix,
           .on_io_error = [this](NodeId node) { run_->note_io_error(node); },
           .on_lost_write = [this](NodeId node) { run_->note_damage(node); }});

@@ -1,6 +1,7 @@
 // The part of ServerCluster that takes the verdict of its script's run.
 
 #include <algorithm>
+#include <functional>
 
 #include "real/harness/server/command_run.h"
 #include "real/inputs/inputs.h"
@@ -40,21 +41,30 @@ void ServerCluster::revise_faults(RunResult& result) const {
 }
 
 // The script's check judges a history that is complete, so it runs on the machine.
+Result<harness::ProcessEnd> ServerCluster::run_own_check(const scenarios::TemporaryFolder& folder,
+                                                         harness::ChildOptions command) const {
+  for (std::string& word : command.arguments) word = server_->hosts.view.with_real_paths(word);
+  // Otherwise it could keep state from one seed to the next.
+  command.only_writable_folder = *folder.path();
+  command.environment = real::overridden(command.environment, {"TMPDIR=" + *folder.path()});
+  const auto child = harness::ChildProcess::start(command);
+  if (!child) return child.error();
+  return (*child)->wait();
+}
+
+Status ServerCluster::try_own_check() const {
+  const scenarios::TemporaryFolder folder;
+  return run_->try_own_check(
+      folder.path(), std::bind_front(&ServerCluster::run_own_check, this, std::cref(folder)));
+}
+
 void ServerCluster::judge_by_script(RunResult& result) const {
   const scenarios::ProgramSpec& program = *scenario().program;
   checker::CheckOptions options = system().check;
   if (!program.levels.empty()) options.level = program.levels.front();
   options.params.durable = !program.server->may_lose_writes && !file().declared().may_lose_writes;
   const scenarios::TemporaryFolder folder;
-  const auto run = [&](harness::ChildOptions command) -> Result<harness::ProcessEnd> {
-    for (std::string& word : command.arguments) word = server_->hosts.view.with_real_paths(word);
-    // Otherwise it could keep state from one seed to the next.
-    command.only_writable_folder = *folder.path();
-    command.environment = real::overridden(command.environment, {"TMPDIR=" + *folder.path()});
-    const auto child = harness::ChildProcess::start(command);
-    if (!child) return child.error();
-    return (*child)->wait();
-  };
+  const auto run = std::bind_front(&ServerCluster::run_own_check, this, std::cref(folder));
   result.nodes.clear();
   run_->judge(options, run_->run_own_check(folder.path(), run), is_interrupted_, result);
   result.at_event = result.verdict == RunVerdict::kViolation ? event_recorded_at(result.at)

@@ -182,6 +182,8 @@ struct CrashSeed {
   std::optional<CrashSpec> drawn;   // none: the scenario has fewer seeds
   std::uint64_t points = 0;         // that are known so far
   std::uint64_t points_before = 0;  // whose cases all have lower seeds
+  std::uint64_t groups = 0;         // of similar points
+  std::uint64_t groups_before = 0;  // that have one of `points_before`
 };
 
 // A service that the testbed can test. A name, `make_node` and a workload are enough.

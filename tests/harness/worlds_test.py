@@ -42,6 +42,7 @@ class Run:
     seconds: int = 2
     quiet_ms: int = QUIET_MS
     flags: tuple = ()
+    gaps: tuple = ()  # the kinds of those that a pass has
 
     def in_world(self, world):
         """Returns the line of results.jsonl, with the output and the reports as further fields."""
@@ -80,6 +81,9 @@ class Worlds(unittest.TestCase):
     def check_result(self, run, result):
         print(result["verdict"], result["property"], result["sentence"][:100], sep=" | ")
         self.assertRegex(f"{result['verdict']}: {result['sentence']}", "^" + run.verdict)
+        if result["verdict"] == "pass":
+            self.assertEqual((result["status"], tuple(one["kind"] for one in result.get("gaps", ()))),
+                             (4 if run.gaps else 0, run.gaps), result["output"])
         self.assertEqual(len(result["notes"]), len(run.cautions), result["notes"])
         for caution, pattern in zip(result["notes"], run.cautions):
             self.assertRegex(caution, pattern)
@@ -189,7 +193,7 @@ class Folders(Worlds):
         path = "/run/plumbline-hosts/shared"
         real = self.check(Run(f"pass: .*{path}/journal", LOSSES[:1],
                               (f"durability is not established: n1 .*{path}/journal",),
-                              **keeps_data_in(path)))["real"]
+                              gaps=("data-outside-disk",), **keeps_data_in(path)))["real"]
         self.assertNotRegex(real["output"], "pass: .*durability")
 
 
@@ -215,7 +219,7 @@ class Long(Worlds):
     def test_the_only_node_may_refuse_but_durability_is_not_established(self):
         self.check(Run("pass: .*nothing was read in the end", [CUT | {"nodes": [1]}],
                        ("n1 was out of service", "durability is not established"),
-                       **checks_seal(REFUSES)))
+                       gaps=("durability",), **checks_seal(REFUSES)))
 
     def test_a_node_without_damage_may_not_refuse(self):
         restarts = ('BUG == "read-only" and IS_RESTART', "NODE == 3 and IS_RESTART")

@@ -272,7 +272,7 @@ std::string CommandRun::describe_tested() const {
 }
 
 std::vector<std::string> CommandRun::cautions() const {
-  std::vector<std::string> all = templates_.cautions;
+  std::vector<std::string> all;
   if (late_setup_) {
     all.push_back("the end of the setup was reported only at " +
                   scenarios::seconds_text(*late_setup_) +
@@ -283,14 +283,6 @@ std::vector<std::string> CommandRun::cautions() const {
     all.emplace_back(
         "if a test command is only slow, raise RECOVER_WITHIN; a driver that never ends needs an "
         "eventually_ command in its template");
-  }
-  const auto is_last = [](const TestCommand& one) {
-    return one.kind == CommandKind::kEventually || one.kind == CommandKind::kFinally;
-  };
-  if (is_over_ && !has_last_begun_ && std::ranges::any_of(commands_, is_last)) {
-    all.emplace_back(
-        "no last command has run: eventually_ needs a driver before it, and finally_ needs a run "
-        "in which no command was killed");
   }
   const std::size_t spared = world_.scenario.program->server->spared.size();
   if (has_commands() && std::cmp_equal(spared, world_.scenario.cluster.nodes.low)) {
@@ -304,9 +296,36 @@ std::vector<std::string> CommandRun::cautions() const {
         commands_[command].name +
         " was stuck after a fault, but a new start of it has ended; it may lack a timeout");
   }
-  if (is_over_ && has_commands() && std::ranges::any_of(world_.periods, is_outage) &&
-      std::ranges::none_of(started_, [this](const Started& one) { return has_met_fault(one); }))
-    all.emplace_back("no command ran during a fault; let the drivers run longer, or raise --rate");
+  return all;
+}
+
+std::vector<scenarios::Gap> CommandRun::gaps() const {
+  using enum CommandKind;
+  std::set<std::string> have_run;
+  for (const Started& one : started_)
+    have_run.insert(in_template(template_name_, commands_[one.command]));
+  std::vector<scenarios::Gap> all;
+  for (const auto& [name, commands] : templates_.by_name) {
+    for (const TestCommand& command : commands) {
+      const std::string shown = in_template(name, command);
+      // Several hosts may have the same command.
+      if (!have_run.insert(shown).second) continue;
+      all.push_back(
+          {scenarios::Gap::Kind::kCommand,
+           "the test command " + shown + " has run in no seed; run more seeds" +
+               (command.kind == kFinally ? "; it needs a run in which no command is killed" : ""),
+           shown});
+    }
+  }
+  // A template with only first and last commands checks a system that makes its own load.
+  const auto is_load = [](const TestCommand& one) {
+    return one.kind != kFirst && one.kind != kEventually && one.kind != kFinally;
+  };
+  if (std::ranges::any_of(commands_, is_load) && std::ranges::any_of(world_.periods, is_outage) &&
+      std::ranges::none_of(started_, [this](const Started& one) { return has_met_fault(one); })) {
+    all.push_back({scenarios::Gap::Kind::kLoad,
+                   "no command ran during a fault; let the drivers run longer, or raise --rate"});
+  }
   return all;
 }
 

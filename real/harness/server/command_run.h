@@ -85,6 +85,7 @@ class CommandRun {
   std::string describe_stall() const;
   std::string describe_tested() const;
   std::vector<std::string> cautions() const;
+  std::vector<scenarios::Gap> gaps() const;
 
  private:
   struct Started {

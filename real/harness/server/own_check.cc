@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <optional>
 
 #include "checker/own_checks.h"
@@ -75,6 +76,84 @@ std::vector<checker::Report> read_own_check(const checker::History& history,
   if (end.code != 0)
     return give_up("has ended with " + end.text() + ", and has printed no finding");
   return {{.property = kOwnCheckProperty}};
+}
+
+namespace {
+
+constexpr const char* kRuinedLine =
+    "this history is ruined on purpose, to see that check() can fail\n";
+
+std::string content_of(const std::filesystem::path& path) {
+  std::ifstream file(path, std::ios::binary);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+bool has_text(const std::filesystem::path& path) {
+  return content_of(path).find_first_not_of(" \t\r\n") != std::string::npos;
+}
+
+// Runs the check on a line that is no JSON, followed by `lines`. Its files are in `folder`/trial
+// for as long as this object exists.
+class CheckTrial {
+ public:
+  CheckTrial(const std::string& folder, const std::string& lines, const RunOwnCheck& run)
+      : folder_(std::filesystem::absolute(folder) / "trial") {
+    std::error_code ignored;
+    std::filesystem::create_directory(folder_, ignored);
+    if (!(std::ofstream(file("check.in")) << kRuinedLine << lines << std::flush)) return;
+    end_ = run("cat " + quote_for_shell(file("check.in")) + " | { trap " +
+                   quote_for_shell("cat >" + quote_for_shell(file("unread"))) + " EXIT; (check) >" +
+                   quote_for_shell(file("check.out")) + "; }",
+               folder_);
+  }
+  CheckTrial(const CheckTrial&) = delete;
+  ~CheckTrial() {
+    std::error_code ignored;
+    std::filesystem::remove_all(folder_, ignored);
+  }
+
+  const Result<OwnCheckEnd>& end() const { return end_; }
+  // REQUIRES: end() is no error.
+  bool has_finding() const {
+    return has_text(file("check.out")) ||
+           std::ranges::any_of(end_->records, assertions::may_be_failure);
+  }
+  std::string file(const char* name) const { return folder_ / name; }
+
+ private:
+  std::filesystem::path folder_;
+  Result<OwnCheckEnd> end_ = Error{Errc::kIo, "cannot write the input of check()"};
+};
+
+}  // namespace
+
+Status try_own_check(const std::string& folder, const RunOwnCheck& run) {
+  const CheckTrial trial(folder, "", run);
+  if (!trial.end()) return trial.end().error();
+  const bool has_begun = content_of(trial.file("unread")) != kRuinedLine || trial.has_finding();
+  if (has_begun || (trial.end()->process.code == 0 && !has_text(trial.file("check.log"))))
+    return {};
+  return Error{Errc::kInvalid, "check() cannot start: it has ended with " +
+                                   trial.end()->process.text() +
+                                   " before it read the history; correct that function" +
+                                   last_output(trial.file("check.log"))};
+}
+
+bool can_own_check_fail(const checker::History& history, const std::string& folder,
+                        const RunOwnCheck& run) {
+  // Each operation happens twice, and then once more with the results of another one.
+  std::string lines;
+  const auto& all = history.operations;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    checker::Operation wrong = all[i];
+    wrong.results = all[all.size() - 1 - i].results;
+    const std::string line = operation_line(all[i], i);
+    lines += line + line + operation_line(wrong, i);
+  }
+  const CheckTrial trial(folder, lines, run);
+  // A pipe hides the status of a program that rejects its input, but not its complaint.
+  return trial.end() && (trial.end()->process.code != 0 || trial.has_finding() ||
+                         content_of(trial.file("check.log")) != content_of(folder + "/check.log"));
 }
 
 }  // namespace plumbline::harness

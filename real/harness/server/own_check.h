@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -20,5 +21,18 @@ std::vector<checker::Report> read_own_check(const checker::History& history,
                                             const std::string& folder, ProcessEnd end,
                                             const std::vector<std::string>& records,
                                             const ServerFile& file);
+
+struct OwnCheckEnd {
+  ProcessEnd process;
+  std::vector<std::string> records;
+};
+// Runs commands of the script to their end, with the log check.log in the folder.
+using RunOwnCheck =
+    std::function<Result<OwnCheckEnd>(const std::string& commands, const std::string& folder)>;
+// Errors: kInvalid, if the check fails or complains before it has read any input; kIo.
+Status try_own_check(const std::string& folder, const RunOwnCheck& run);
+// Whether it treats a ruined history differently. REQUIRES: it has just passed `history`.
+bool can_own_check_fail(const checker::History& history, const std::string& folder,
+                        const RunOwnCheck& run);
 
 }  // namespace plumbline::harness

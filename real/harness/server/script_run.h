@@ -10,6 +10,7 @@
 
 #include "real/harness/hosts/own_fault.h"
 #include "real/harness/server/client_process.h"
+#include "real/harness/server/own_check.h"
 #include "real/harness/server/script_observer.h"
 #include "real/harness/server/script_verdict.h"
 
@@ -121,9 +122,11 @@ class ScriptRun {
   std::vector<scenarios::Stall> stalls() const;
   // Why faults that were made have tested nothing.
   std::optional<std::string> doubt() const;
-  // REQUIRES of the following: stop().
-  // Runs the script's check, if it has one, with its files in `folder`. `run` waits for a command.
+  // These two run the script's check, if it has one, with its files in `folder`. `run` waits for a
+  // command. Errors of the first: kInvalid, if the check cannot start or would never run; kIo.
   using RunToEnd = std::function<Result<ProcessEnd>(const ChildOptions&)>;
+  Status try_own_check(const Result<std::string>& folder, const RunToEnd& run) const;
+  // REQUIRES of the following: stop().
   std::vector<checker::Report> run_own_check(const Result<std::string>& folder,
                                              const RunToEnd& run) const;
   // Adds the checks, the verdict and the cautions to a result that has its history and tallies.
@@ -183,6 +186,9 @@ class ScriptRun {
   std::string describe_writes_elsewhere() const;
   std::optional<scenarios::Violation> find_standstill() const;
   std::optional<std::string> find_untested(const scenarios::RunResult& result) const;
+  Result<OwnCheckEnd> call_own_check(const RunToEnd& run, const std::string& commands,
+                                     const std::string& folder) const;
+  void doubt_durability(bool is_promised, scenarios::RunResult& result) const;
   std::vector<std::string> list_cautions(const checker::CheckOptions& options,
                                          const scenarios::RunResult& result) const;
 

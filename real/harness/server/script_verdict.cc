@@ -3,6 +3,7 @@
 #include "real/harness/server/script_verdict.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <sstream>
 #include <utility>
@@ -34,7 +35,8 @@ using scenarios::RunVerdict;
 
 constexpr const char* kAdviceForData = "let the server keep its data in $DATA, or set HOST_FOLDERS";
 
-std::string missing_evidence(scenarios::FaultKind kind) {
+std::string missing_evidence(scenarios::FaultKind kind, const scenarios::Scenario& scenario) {
+  const bool is_container = scenario.has_server() && scenario.program->server->is_compose;
   using enum scenarios::Evidence;
   const std::string head = std::string("no fault of kind ") + name_of(kind) + " reached the server";
   switch (shape_of(kind).evidence) {
@@ -48,7 +50,10 @@ std::string missing_evidence(scenarios::FaultKind kind) {
     case kClockRead:
       return head + ", because its node read no clock meanwhile; raise --fault-length";
     case kWrittenData:
-      return head + "; it needs a calm cluster, and a node that writes to $DATA; raise --time";
+      return head +
+             (is_container
+                  ? ", because its services wrote no file; name kill in its place"
+                  : "; it needs a calm cluster, and a node that writes to $DATA; raise --time");
     case kDamageRead:
       return head +
              ", because the damage was not read; set FILES_TO_DAMAGE to the files with its data";
@@ -105,12 +110,13 @@ checker::CheckResult check_script_history(const scenarios::Scenario& scenario,
 }
 
 // Why the run is no pass: a kind that the user has named never struck, or none did.
-std::optional<std::string> lack_of_evidence(const scenarios::RunResult& result) {
+std::optional<std::string> lack_of_evidence(const scenarios::RunResult& result,
+                                            const scenarios::Scenario& scenario) {
   const bool has_any_struck =
       std::ranges::any_of(result.faults, [](const auto& one) { return one.second.struck > 0; });
   for (const auto& [kind, tally] : result.faults) {
     if (was_missed(result, kind) && !(tally.is_by_chance && has_any_struck))
-      return missing_evidence(kind);
+      return missing_evidence(kind, scenario);
   }
   return std::nullopt;
 }
@@ -345,7 +351,7 @@ std::optional<std::string> ScriptRun::doubt() const {
 std::optional<std::string> ScriptRun::find_untested(const RunResult& result) const {
   const scenarios::Scenario& scenario = world_.scenario;
   if (auto idle = describe_idle_clients(world_.periods, idle_since_)) return idle;
-  if (were_faults_stopped_too_long() && lack_of_evidence(result))
+  if (were_faults_stopped_too_long() && lack_of_evidence(result, scenario))
     return "the programs have stopped the faults for too long; let them ask less often";
   if (auto why = doubt()) return why;
   if (!script_.leaders().was_any_seen() && file().knows_leader() &&
@@ -357,7 +363,7 @@ std::optional<std::string> ScriptRun::find_untested(const RunResult& result) con
       std::ranges::none_of(result.history.operations, checker::is_final_read) &&
       !has_lost_all_nodes())
     return "no node that serves clients was in service, so nothing could be read in the end";
-  return lack_of_evidence(result);
+  return lack_of_evidence(result, scenario);
 }
 
 // ---- what is stuck ----
@@ -409,26 +415,52 @@ std::optional<scenarios::Violation> ScriptRun::find_standstill() const {
 
 // ---- the verdict ----
 
+Result<OwnCheckEnd> ScriptRun::call_own_check(const RunToEnd& run, const std::string& commands,
+                                              const std::string& folder) const {
+  const auto records = real::RecordFolder::create(folder);
+  if (!records) return records.error();
+  ChildOptions command = script_.check_command(world_.scenario.workloads.front(),
+                                               world_.cluster.random().seed(), commands, folder);
+  command.environment =
+      real::overridden(command.environment, real::variables_for_records((*records)->path()));
+  const Result<ProcessEnd> end = run(command);
+  if (!end) return end.error();
+  return OwnCheckEnd{*end, (*records)->read_all()};
+}
+
+Status ScriptRun::try_own_check(const Result<std::string>& folder, const RunToEnd& run) const {
+  if (world_.store != nullptr) return {};
+  if (file().defines("check") && !file().defines("client")) {
+    return Error{Errc::kInvalid,
+                 "check() would never run, because it judges the history of client(); define "
+                 "that, or make the check a test command finally_NAME"};
+  }
+  if (!file().checks(world_.scenario.workloads.front().kind)) return {};
+  if (!folder) return folder.error();
+  return harness::try_own_check(*folder, std::bind_front(&ScriptRun::call_own_check, this, run));
+}
+
 // A history without its final operations could make the check see a loss.
 std::vector<checker::Report> ScriptRun::run_own_check(const Result<std::string>& folder,
                                                       const RunToEnd& run) const {
-  const scenarios::WorkloadSpec& workload = world_.scenario.workloads.front();
-  if (!file().checks(workload.kind) || !has_finished_in_time_) return {};
+  if (!file().checks(world_.scenario.workloads.front().kind) || !has_finished_in_time_) return {};
   const checker::History& history = world_.recorder.history();
+  const RunOwnCheck call_check = std::bind_front(&ScriptRun::call_own_check, this, run);
   const Result<std::string> call = folder ? prepare_own_check(history, *folder) : folder;
-  const auto records = call ? real::RecordFolder::create(*folder) : call.error();
-  const auto run_with_records = [&] {
-    ChildOptions command =
-        script_.check_command(workload, world_.cluster.random().seed(), *call, *folder);
-    command.environment =
-        real::overridden(command.environment, real::variables_for_records((*records)->path()));
-    return run(command);
+  const Result<OwnCheckEnd> end = call ? call_check(*call, *folder) : call.error();
+  const auto give_up = [](const std::string& reason) {
+    return std::vector<checker::Report>{
+        {.verdict = checker::Verdict::kUnknown, .property = kOwnCheckProperty, .sentence = reason}};
   };
-  const Result<ProcessEnd> end = records ? run_with_records() : records.error();
-  if (end) return read_own_check(history, *folder, *end, (*records)->read_all(), file());
-  return {{.verdict = checker::Verdict::kUnknown,
-           .property = kOwnCheckProperty,
-           .sentence = end.error().detail}};
+  if (!end) return give_up(end.error().detail);
+  std::vector<checker::Report> reports =
+      read_own_check(history, *folder, end->process, end->records, file());
+  if (reports.front().verdict != checker::Verdict::kValid ||
+      can_own_check_fail(history, *folder, call_check))
+    return reports;
+  return give_up(
+      "check() cannot fail: it also passes a ruined history, whose first line is no JSON; let it "
+      "read its input, and exit with an error at such a line");
 }
 
 void ScriptRun::judge(const checker::CheckOptions& options,
@@ -447,22 +479,39 @@ void ScriptRun::judge(const checker::CheckOptions& options,
            one.second.struck == 0;
   });
   result.cautions = list_cautions(options, result);
+  if (tests() != nullptr) result.gaps = tests()->gaps();
   if (result.verdict != RunVerdict::kPass) return;
   result.sentence =
       "tested: " + (tests() != nullptr ? tests()->describe_tested() + "; " : "") +
       describe_tested(result, script_, stages_, world_.describe_evidence(), restarts_by_policy_);
-  const auto doubt_durability = [&](const std::string& reason, const std::string& advice) {
+  doubt_durability(options.params.durable, result);
+}
+
+// Of a run that has passed. The cautions have the particulars of its gaps.
+void ScriptRun::doubt_durability(bool is_promised, RunResult& result) const {
+  const auto doubt = [&](const std::string& reason, const std::string& advice) {
     std::erase_if(result.checked.reports,
                   [](const checker::Report& one) { return one.property == "durability"; });
     result.sentence += "; " + reason;
     result.cautions.push_back("durability is not established: " + reason + advice);
   };
-  if (const std::string elsewhere = describe_writes_elsewhere(); !elsewhere.empty())
-    doubt_durability(elsewhere,
-                     "; " + (kAdviceForData + std::string(", and name logs in EXTRA_LOGS")));
-  if (has_lost_all_nodes() &&
-      std::ranges::none_of(result.history.operations, checker::is_final_read))
-    doubt_durability("no node served its damaged files, so nothing was read in the end", "");
+  const std::string elsewhere = describe_writes_elsewhere();
+  if (!elsewhere.empty())
+    doubt(elsewhere, "; " + (kAdviceForData + std::string(", and name logs in EXTRA_LOGS")));
+  const bool is_unread = has_lost_all_nodes() &&
+                         std::ranges::none_of(result.history.operations, checker::is_final_read);
+  if (is_unread) doubt("no node served its damaged files, so nothing was read in the end", "");
+  if (!is_promised) return;
+  const std::string advice =
+      "; see the note on durability, or pass --may-lose-writes if the server promises none";
+  if (!elsewhere.empty()) {
+    result.gaps.push_back({scenarios::Gap::Kind::kDataOutsideDisk,
+                           "the server writes files that no fault of a disk reaches" + advice});
+  }
+  if (is_unread || describe_unaccounted(result.history)) {
+    result.gaps.push_back({scenarios::Gap::Kind::kDurability,
+                           "no seed has read all acknowledged writes back" + advice});
+  }
 }
 
 std::vector<std::string> ScriptRun::cautions_about_nodes(const RunResult& result) const {
@@ -500,7 +549,7 @@ std::vector<std::string> ScriptRun::list_cautions(const checker::CheckOptions& o
   for (const auto& [kind, tally] : result.faults) {
     if (was_missed(result, kind) && tally.is_by_chance && phase_ > Phase::kFaults &&
         !is_occasional(world_.scenario, kind))
-      cautions.push_back(missing_evidence(kind));
+      cautions.push_back(missing_evidence(kind, world_.scenario));
   }
   if (auto unaccounted = describe_unaccounted(result.history)) cautions.push_back(*unaccounted);
   std::ranges::move(cautions_about_ending(stages_, options, result, world_.scenario),

@@ -33,10 +33,10 @@ struct TestCommand {
 struct TestTemplates {
   // None is empty. The declared folders that are templates form the one without a name.
   std::map<std::string, std::vector<TestCommand>> by_name = {};
-  std::vector<std::string> cautions = {};  // about files that may be meant as commands
 };
 
-// Errors: kInvalid, for a command that cannot start, or a declared folder without any.
+// Errors: kInvalid, for a file that may be meant as a command and would never run, or for a folder
+// without any command.
 Result<TestTemplates> find_templates(const std::vector<CommandFolder>& folders);
 
 }  // namespace plumbline::harness

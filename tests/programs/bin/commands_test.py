@@ -141,10 +141,13 @@ class Help(Case):
             # Two signals at once, as from timeout(1), are one interrupt.
             for number in (signal.SIGSTOP, signal.SIGINT, signal.SIGTERM, signal.SIGCONT):
                 process.send_signal(number)
-        self.assertRegex(right.stdout.read(), r"interrupted at .* no wrong answer among [1-9]")
+        self.assertIn("echo-0x1 was still running, and has no verdict", right.stdout.read())
+        self.assertEqual(self.results("right"), [])
         self.assertRegex(wrong.stdout.read(), r"differs from its request.*was interrupted")
         self.assertEqual((right.wait(), wrong.wait()), (130, 1))
         run = self.folder / "right/runs/echo-0x1"
+        self.assertRegex((run / "verdict.json").read_text("utf-8"),
+                         r"interrupted at .* no wrong answer among [1-9]")
         self.assertIn("text 3", (run / "history.jsonl").read_text("utf-8"))
         self.assertFalse(json.loads((run / "run.json").read_bytes()).get("trace_hash"))
 

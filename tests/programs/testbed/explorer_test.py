@@ -201,7 +201,7 @@ class Merge(Case):
     def test_a_missing_or_unfinished_shard_is_named(self):
         self.shards(CORRECTED, code=0)
         told = self.call("merge", "s1", "s3", "--out", "all", code=3).stdout
-        self.assertRegex(told, r"note: shard 2/3 of the 60 seeds from 0x1 .* is missing")
+        self.assertRegex(told, r"too little was tested: shard 2/3 of the 60 seeds from 0x1 .* is missing")
         self.assertIn("is missing", self.read("all/suite.md"))
         whole = self.read("s2/campaigns.jsonl")
         self.write("s2/campaigns.jsonl", whole.splitlines(keepends=True)[0])
@@ -223,7 +223,7 @@ class Merge(Case):
         lines = self.read("s2/results.jsonl").splitlines()
         lines[4] = lines[4][:50]
         self.write("s2/results.jsonl", "\ufeff" + "\r\n".join(lines))
-        told = self.call("merge", "s1", "s2", "s3", "--out", "all", code=0).stdout
+        told = self.call("merge", "s1", "s2", "s3", "--out", "all", code=4).stdout
         self.assertIn("s2/results.jsonl: line 5 is damaged and is left out", told)
         self.assertIn("59 seeds", told)
 

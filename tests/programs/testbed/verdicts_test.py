@@ -100,7 +100,7 @@ class Campaigns(Case):
         for number, (code, scenarios) in enumerate([
                 (0, {"a": (1, 40)}), (0, {"a": (2, 40)}), (4, {"a": (3, 40)}), (4, {"a": (1, 1)}),
                 (0, {"a": (6, 200)}), (4, {"a": (7, 200)}), (0, {"a": (18, 1000)}),
-                (4, {"a": (19, 1000)}), (0, {"a": (1, 1), "b": (0, 9)}),
+                (4, {"a": (19, 1000)}), (4, {"a": (1, 1), "b": (0, 9)}),
                 (4, {"a": (2, 2), "b": (0, 300)})]):
             with self.subTest(scenarios):
                 self.write_results(**scenarios)
@@ -114,8 +114,8 @@ class Campaigns(Case):
         self.write_results(short=(0, 5), long=(0, 1000))
         for scenario, code in (("short", 0), ("long", 4)):
             self.write("out/campaigns.jsonl", json.dumps({
-                "type": "campaign", "shard": 1, "shards": 1, "scenarios": {scenario: ""},
-                "probes": {"rare": True}}) + "\n")
+                "type": "campaign", "shard": 1, "shards": 1, "finished": True,
+                "scenarios": {scenario: ""}, "probes": {"rare": True}}) + "\n")
             self.plumbline("report", "out", code=code)
 
     def fail_once(self):

@@ -2,7 +2,6 @@
 or changes a run in silence."""
 
 import json
-import os
 import pathlib
 import re
 import subprocess
@@ -159,7 +158,8 @@ start() { exec sleep 1000; }
 ready() { true; }
 generate() { for n in $(seq 50); do echo '{"function": "put", "arguments": [1]}'; done; }
 client() { while read -r line; do echo '{"type": "ok", "results": []}'; done; }
-check() { touch "$HERE/state" || true; cat >"$(mktemp)" && echo '{"message": "has judged"}'; }
+check() { touch "$HERE/state" 2>&- || true
+  cat >"$(mktemp)" && echo '{"message": "has judged"}'; }
 """)
         self.assertIn("has judged", self.sim("--server=server.sh", "--nodes=1", "--clients=1",
                                              "--time=1", "--rate=5", "--faults=none",
@@ -205,7 +205,8 @@ class Volumes(OnHosts):
     def compose(self, mounts, to="/data", sync="", code=PASSED):
         busybox = pathlib.Path("/bin/busybox")
         names = ("sh", "cmp", "mv", "sync", "sleep")
-        layer = tar(entry("bin/busybox", busybox.read_bytes(), mode=0o755), entry("data/old", b"1\n"),
+        layer = tar(entry("bin/busybox", busybox.read_bytes(), mode=0o755),
+                    entry("data/old", b"1\n"),
                     *(symlink(f"bin/{name}", "busybox") for name in names))
         (self.folder / "images").mkdir(exist_ok=True)
         (self.folder / "images/one.tar").write_bytes(saved([layer]))

@@ -355,7 +355,6 @@ TEST(FileSystem, ASecondSyncDoesNotRepairAFailedOne) {
   EXPECT_EQ(drawn_outcomes(work), (Outcomes{"f: ", "f:1_ ", "f:1a "}));
 }
 
-// Its device writes nothing.
 void fail_sync(Mounted& m, const Name& file) {
   m.files.plan_failure({CallFailure::Kind::kSyncLosesAll, 0});
   EXPECT_FALSE(m.files.sync(m.yield, file, "f", {}).ok());
@@ -556,13 +555,10 @@ TEST(CrashCases, AnAppendIsCutTornAndHollowed) {
   EXPECT_EQ(listed_outcomes(work), outcomes);
   outcomes.insert("f:3584a1024b512_ ");  // torn within a new block
   EXPECT_EQ(listed_outcomes(work, FileSystemRules::kPosix), outcomes);
-}
-
-TEST(CrashCases, AnAppendWithinAnOldBlockIsTorn) {
-  const auto work = [](Mounted& m) {
+  const auto in_old_block = [](Mounted& m) {
     m.files.write(m.put_synced("f", "a"), "f", 1, std::string(1023, 'b'));
   };
-  EXPECT_TRUE(listed_outcomes(work).contains("f:1a511b512_ "));
+  EXPECT_TRUE(listed_outcomes(in_old_block).contains("f:1a511b512_ "));
 }
 
 TEST(CrashCases, UnderPosixOneNameIsLostAlone) {

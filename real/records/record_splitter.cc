@@ -47,9 +47,9 @@ void RecordSplitter::split_at_new_record() {
         without_last_blanks(std::string_view(text_).substr(0, text_.size() - name.size()));
     if (before.size() < 2 || !before.ends_with('{')) return;
     before.remove_suffix(1);
+    const std::size_t last = before.find_last_not_of(" \t");  // a record begins its line
     const bool is_value =
-        is_open() && is_quoted_ &&
-        std::string_view(":[,").find(without_last_blanks(before).back()) != std::string_view::npos;
+        is_open() && is_quoted_ && std::string_view(":[,").find(before[last]) != std::string::npos;
     if (is_value) return;
     std::string next = text_.substr(before.size());
     text_.resize(before.size());

@@ -78,17 +78,19 @@ Record Tally::take(NodeId host, std::string_view line) {
   }
   sim::TraceRecorder& trace = simulation_->trace();
   simulation_->tell(kEvent, trace.name(name), trace.name(name_of_event(record)), hash);
-  note_malformed(name, record, line);
+  note_other_record(name, record, line);
   return record;
 }
 
 void Tally::take(const std::string& host, std::string_view line, TrueTime at) {
   const Record record = masked_record(parse_record(line));
   if (const auto* const assertion = std::get_if<Assertion>(&record)) add(host, *assertion, at, 0);
-  note_malformed(host, record, line);
+  note_other_record(host, record, line);
 }
 
-void Tally::note_malformed(const std::string& host, const Record& record, std::string_view line) {
+void Tally::note_other_record(const std::string& host, const Record& record,
+                              std::string_view line) {
+  if (name_of_event(record) == "antithesis_sdk") expect_catalog(host, "uses an SDK");
   if (const auto* const malformed = std::get_if<Malformed>(&record)) {
     note_doubt(host + " wrote a malformed record: " + malformed->problem + "; the line is: " +
                    reports::plain(reports::shortened(real::masked(line), kShownLettersMax)),
@@ -96,8 +98,13 @@ void Tally::note_malformed(const std::string& host, const Record& record, std::s
   }
 }
 
+void Tally::expect_catalog(const std::string& host, const std::string& sign) {
+  signs_of_assertions_[host] = sign;
+}
+
 bool Tally::add(const std::string& host, const Assertion& assertion, TrueTime at,
                 std::uint64_t event) {
+  if (!assertion.is_hit) hosts_with_catalog_.insert(host);
   const std::pair<std::string, std::string> key(assertion.id, kind_of(assertion));
   if (!places_.contains(key)) {
     if (places_.size() >= kAssertionsMax + (assertion.fails() ? kFurtherFailedMax : 0)) {
@@ -151,6 +158,12 @@ void Tally::note_doubt(const std::string& text, bool may_hide_failure) {
 
 void Tally::add_doubts(scenarios::RunResult& result) const {
   result.cautions.insert(result.cautions.end(), doubts_.begin(), doubts_.end());
+  for (const auto& [host, sign] : signs_of_assertions_) {
+    if (hosts_with_catalog_.contains(host)) continue;
+    result.cautions.push_back(host + " " + sign +
+                              ", but has declared no assertion, so one that is never reached is "
+                              R"(not reported; declare each by a record with "hit": false)");
+  }
   if (hidden_failure_.empty() || result.verdict != scenarios::RunVerdict::kPass) return;
   result.verdict = scenarios::RunVerdict::kIndeterminate;
   result.property = "malformed-record";

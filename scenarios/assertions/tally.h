@@ -32,10 +32,13 @@ class Tally {
   void take(const std::string& host, std::string_view line, TrueTime at);
   // Also for what the run itself asserts. `hash` goes to the trace. Returns whether it has held.
   bool count(const std::string& host, const Assertion& assertion, std::uint64_t hash = 0);
+  // The host has assertions, as this clause shows. A note then says so if it declares none.
+  void expect_catalog(const std::string& host, const std::string& sign);
 
   // In the order of their first records.
   const std::vector<scenarios::AssertionResult>& results() const { return results_; }
-  // Names the malformed lines. If one was meant as an assertion, the run is no pass.
+  // Names the malformed lines and the missing catalogs. If such a line was meant as an assertion,
+  // the run is no pass.
   void add_doubts(scenarios::RunResult& result) const;
   // For the end of an error: each malformed line, with a line end before it.
   std::string lines() const;
@@ -43,7 +46,7 @@ class Tally {
  private:
   // Returns false for a declaration, and if the run has too many assertions.
   bool add(const std::string& host, const Assertion& assertion, TrueTime at, std::uint64_t event);
-  void note_malformed(const std::string& host, const Record& record, std::string_view line);
+  void note_other_record(const std::string& host, const Record& record, std::string_view line);
   void note_failure(const std::string& host, const Assertion& assertion, std::size_t place,
                     TrueTime at, std::uint64_t event);
   void note_doubt(const std::string& text, bool may_hide_failure);
@@ -51,7 +54,9 @@ class Tally {
   sim::Simulation* simulation_ = nullptr;
   std::vector<scenarios::AssertionResult> results_;
   std::map<std::pair<std::string, std::string>, std::size_t> places_;  // by id and kind
-  std::map<std::size_t, std::set<std::string>> reasons_;  // of the failures at each place
+  std::map<std::size_t, std::set<std::string>> reasons_;    // of the failures at each place
+  std::map<std::string, std::string> signs_of_assertions_;  // by host
+  std::set<std::string> hosts_with_catalog_;
   std::vector<std::string> doubts_;
   std::string hidden_failure_;  // the first doubt that may hide one
 };

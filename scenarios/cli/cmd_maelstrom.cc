@@ -11,7 +11,9 @@
 #include "checker/history/whole_file.h"
 #include "nodes/base/for_terminal.h"
 #include "nodes/base/typed_text.h"
+#include "reports/json_fields.h"
 #include "reports/suite.h"
+#include "reports/text.h"
 #include "scenarios/cli/bin_options.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/shared_options.h"
@@ -100,20 +102,23 @@ void print_logs(const CLI::App& test, Program program, const std::string& worklo
   if (kinds.empty() || program.exit == Exit::kUsage || interrupted()) return;
   if (test.get_option("--format")->as<std::string>() == "json") return;
   const auto out = test.get_option("--out")->as<std::string>();
-  const auto summary = reports::read_suite(out + "/results.jsonl", {});
-  if (!summary) return;
-  std::optional<std::uint64_t> seed;
-  for (const reports::SeedLine& line : summary.value().seeds) {
-    if (line.scenario == workload) seed = line.seed;
+  // The command always runs its seeds, so the last result is its own.
+  const std::string results = reports::file_content(out + "/results.jsonl").value_or("");
+  std::string scenario, seed;
+  for (const std::string_view text : reports::lines_of(results)) {
+    const reports::Json line = reports::parsed(std::string(text));
+    if (!reports::text_in(line, "scenario").starts_with(workload)) continue;
+    scenario = reports::text_in(line, "scenario");
+    seed = reports::text_in(line, "seed");
   }
-  if (!seed) return;
+  if (seed.empty()) return;
   print_text("\n");
   std::fflush(stdout);
   CLI::App app;
   add_replay(app, program);
   std::vector<std::string> last_first = {"--grep=^ *[^ ]+ [^ ]+ (" + kinds + ") ",
-                                         "--scenario=" + out + "/" + workload + ".json",
-                                         "--seed=" + std::to_string(*seed), "replay"};
+                                         "--scenario=" + out + "/" + scenario + ".json",
+                                         "--seed=" + seed, "replay"};
   app.parse(last_first);
 }
 

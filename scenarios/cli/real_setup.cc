@@ -58,6 +58,7 @@ Result<RealSetup> RealSetup::load(const std::string& run) {
 Status RealSetup::save(const std::string& run) const {
   nlohmann::json json;
   visit_setup(*this, [&](const char* name, const auto& value) { json[name] = value; });
+  if (server_file) json["script"] = server_file->path();
   if (may_lose_writes) json["may_lose_writes"] = true;
   if (server_file) json["variables"] = server_file->given_variables();
   return replace_file(setup_file(run), dump_json_lossy(json) + "\n");
@@ -72,9 +73,10 @@ std::string RealSetup::name_among_servers(const std::string& out, const std::str
         reports::file_content(setup_file(fs::path(out) / reports::text_in(line, "run")));
     if (!saved) continue;
     const reports::Json first = reports::parsed(*saved);
-    if (reports::text_in(first, "server") == server && reports::text_in(first, "launch") == launch)
+    const std::string script = server_file ? server_file->path() : "";
+    if (reports::text_in(first, "script") == script && reports::text_in(first, "launch") == launch)
       break;
-    return name + "-" + hex16(hash_name(server + launch)).substr(0, 6);
+    return name + "-" + hex16(hash_name(script + launch)).substr(0, 6);
   }
   return name;
 }

@@ -1,9 +1,14 @@
 // The part of ServerCluster that drives the run of its script, and tells it who leads.
 
-#include <algorithm>
+#include <fcntl.h>
 
+#include <algorithm>
+#include <string>
+
+#include "real/harness/hosts/host_paths.h"
 #include "real/harness/server/script_phases.h"
 #include "scenarios/servers/server_cluster.h"
+#include "sim/simulated_code.h"
 #include "sim/vitals.h"
 
 namespace plumbline::servers {
@@ -12,6 +17,14 @@ namespace {
 constexpr trace::Kind kFaultsBegin{"run.faults_begin", "the servers are ready; the faults begin"};
 
 constexpr Duration kWatchEvery = milliseconds(50);
+
+// The service of Antithesis would declare the assertions of the code there.
+constexpr const char* kCatalogFolder = "/opt/antithesis/catalog";
+
+bool has_code_for_catalog(const std::string& root) {
+  const sim::OutsideScope outside;
+  return harness::open_on_host(root, kCatalogFolder, O_PATH).get() >= 0;
+}
 
 }  // namespace
 
@@ -41,6 +54,10 @@ Status ServerCluster::run_preflight() {
 
 void ServerCluster::begin_run() {
   const auto start_clients = [this] {
+    for (const NodeId node : nodes()) {
+      if (has_code_for_catalog(commands_->hosts().root_of(node)))
+        tally_.expect_catalog(simulation().name(node), std::string("has ") + kCatalogFolder);
+    }
     for (const scenarios::ClientSlot& slot : clients())
       simulation().start(NodeId(kFirstClient + slot.id - 1));
   };

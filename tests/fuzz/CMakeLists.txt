@@ -68,7 +68,8 @@ if(TARGET network_http2)
     ../../reports/tracked_failure.cc ../../reports/seed_verdict.cc ../../reports/json_fields.cc
     ../../reports/text.cc DEPS checker_history)
   target_link_libraries(fuzz_acceptances PRIVATE nlohmann_json::nlohmann_json fmt::fmt)
-  plumbline_fuzzer(record SOURCES record.cc ../../scenarios/assertions/record.cc)
+  plumbline_fuzzer(record SOURCES record.cc ../../scenarios/assertions/record.cc
+    ../../real/records/record_splitter.cc)
   target_link_libraries(fuzz_record PRIVATE nodes_base nodes_json)
   plumbline_fuzzer(archive SOURCES archive.cc DEPS nodes_backup)
   plumbline_fuzzer(binlog SOURCES binlog.cc DEPS nodes_partition_client)

@@ -1,2 +1,2 @@
 plumbline_script(hidden $<TARGET_FILE:plumbline> NAME harness_hidden
-  CASES Signals Records Modes Results Real)
+  CASES Signals Catalogs Records Modes Results Real)

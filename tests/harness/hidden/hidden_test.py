@@ -10,6 +10,7 @@ from xml.etree import ElementTree
 import support
 from harness.cores.inspected import ALONE, ECHO, PASSED, USAGE, VIOLATION, Case
 from harness.services.services_test import SET_UP, STAYS, WithImage, sh
+from support.images import entry
 
 HERE = pathlib.Path(__file__).parent
 CALLS = ["writev", "pwrite", "pwritev2", "sendfile", "mapping"]
@@ -51,6 +52,20 @@ class Signals(WithImage):
                    f"start() {{ [ $NODE_RESTARTS = 0 ] || {STAYS}; {SET_UP} sleep 2; exit 134; }}")
         self.assertIn("exit code 134", self.sim("--server=server.sh", "--faults=none", "--time=4",
                                                 code=VIOLATION))
+
+
+class Catalogs(WithImage):
+    def test_a_note_names_each_host_whose_unreached_assertions_are_unknown(self):
+        self.image("java", entry("opt/antithesis/catalog/app.jar", b""))
+        declares = SAYS_TRUE.replace("}}", ', "hit": false}}') + "; " + SAYS_TRUE
+        announces = """echo '{"antithesis_sdk": {}}' >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"""
+        services = {name: {"image": image, "command": sh(f"{SET_UP} {line}; {STAYS}")}
+                    for name, image, line in (("silent", "java", ":"), ("known", "java", declares),
+                                              ("sdk", "box", announces), ("plain", "box", ":"))}
+        self.write("compose.json", json.dumps({"name": "own", "services": services}))
+        self.sim("compose.json", "--faults=none", "--time=1")
+        notes = [note.split(",")[0] for note in self.result()["notes"] if "declared" in note]
+        self.assertEqual(notes, ["sdk uses an SDK", "silent has /opt/antithesis/catalog"])
 
 
 class Writing(Case):

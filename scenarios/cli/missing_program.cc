@@ -70,7 +70,8 @@ std::string_view program_of_complaint(std::string_view line) {
 
 bool has_recorded_complaint(const fs::path& record, std::string_view program) {
   std::error_code error;
-  for (const auto& log : fs::directory_iterator(record / "nodes", error)) {
+  for (const auto& log : fs::recursive_directory_iterator(record, error)) {
+    if (log.path().extension() != ".log") continue;
     const std::string text = reports::file_content(log.path()).value_or("");
     if (std::ranges::count(reports::lines_of(text), program, program_of_complaint) > 0) return true;
   }

@@ -12,6 +12,7 @@
 #include "reports/json_fields.h"
 #include "scenarios/cli/changed_inputs.h"
 #include "scenarios/cli/missing_program.h"
+#include "scenarios/run/identity.h"
 #include "scenarios/run/run_directory.h"
 #include "scenarios/run/run_inputs.h"
 
@@ -101,10 +102,11 @@ std::string compare_outcomes(const scenarios::RunFile& file, const scenarios::Ru
                              const reports::Json& line) {
   const std::string verdict(scenarios::name_of(result.verdict));
   const std::string identity = line.value("identity", "");
+  // Only the line has the identity of a run whose process has died.
   const bool is_same = file.identity.empty()
                            ? file.verdict == verdict && file.property == result.property
-                           : (identity + "/with:").starts_with(file.identity + "/with:") ||
-                                 file.identity == line.value("former_identity", "");
+                           : file.identity == identity ||
+                                 scenarios::has_identity(file.scenario, result, file.identity);
   if (is_same || file.verdict.empty()) return {};
   const auto shown = [](const std::string& name, const std::string& detail) {
     return detail.empty() ? name : name + " (" + detail + ")";

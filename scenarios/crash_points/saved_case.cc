@@ -68,12 +68,14 @@ class CaseFinder {
     spec_.missing = text + "; to search again, run: " + program_.search;
   }
 
-  // `calls` counts up to that call, and includes it.
-  bool find_call(const CallLog& log, const char* part, const std::optional<SavedCall>& saved,
+  // `calls` counts up to that call, and includes it. A call of an earlier release gets its name.
+  bool find_call(const CallLog& log, const char* part, std::optional<SavedCall>& saved,
                  std::int64_t& calls) {
     const std::int64_t all = std::ssize(log.calls());
-    if (!saved && calls <= all) return true;
-    if (const auto index = saved ? CallNames(log, program_.folder).find(*saved) : std::nullopt) {
+    const CallNames names(log, program_.folder);
+    if (!saved && calls == 0) return true;
+    if (!saved && calls <= all) saved = names.name_of_call(calls - 1);
+    if (const auto index = saved ? names.find(*saved) : std::nullopt) {
       const auto now = static_cast<std::int64_t>(*index + 1);
       if (now != calls) {
         note(fmt::format("{} is now call {} of the {}, and was call {}", describe_saved(*saved),
@@ -96,13 +98,13 @@ class CaseFinder {
   bool find_point(CallLog& log, const char* part, CrashPoint& point,
                   const std::function<bool()>& fits) {
     const CrashPoint saved = point;
-    if (!find_call(log, part, saved.after, point.calls)) return false;
-    if (!saved.disks || saved.disk == 0) return true;  // the first disk loses nothing
+    if (!find_call(log, part, point.after, point.calls)) return false;
     const auto disk = log.disk_at(point.calls);
     if (!disk) return true;  // the run reports that
     const std::vector<sim::CrashCase> cases = sim::list_crash_cases(*disk);
     point.disks = std::ssize(cases);
-    if (point == saved) return true;
+    const bool has_changed = point.calls != saved.calls || point.disks != saved.disks;
+    if (!has_changed || !saved.disks || saved.disk == 0) return true;  // disk 0 loses nothing
     std::vector<std::int64_t> order(cases.size());
     std::iota(order.begin(), order.end(), 0);
     std::ranges::stable_sort(order, {}, [&](std::int64_t i) { return std::abs(i - saved.disk); });

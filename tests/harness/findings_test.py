@@ -1,6 +1,6 @@
 """The folders of examples/findings: findings_test.py PROGRAMS [CLASS].
 
-Most need programs that the tests do not install. Debian's etcd runs the steps of one."""
+Those that Debian 12's programs show are replayed. Its etcd also runs the search for one."""
 
 import json
 import re
@@ -28,6 +28,45 @@ class Folders(unittest.TestCase):
                 self.assertNotRegex(run.read_text("utf-8"), "/(work|root|home)/")
                 for name in json.loads(run.read_bytes())["scenario"]["program"]["files"]:
                     self.assertTrue(any((folder / name).exists() for folder in run.parents), name)
+
+
+class Replays(unittest.TestCase):
+    def replay(self, name, code, path="/usr/bin:/usr/sbin:/bin"):
+        require_hosts(given.programs / "plumbline")
+        with Place() as place:
+            place.environment["PATH"] = path
+            ran = place.run(given.programs / "plumbline", "replay", FINDINGS / name / "run.json",
+                            "--format=json", text=True, timeout=None)
+        self.assertEqual(ran.returncode, code, ran.stdout + ran.stderr)
+        return ran
+
+    def assert_recorded(self, name, proof):
+        """The page of the finding quotes the same proof."""
+        self.assertIn(proof, (FINDINGS / name / "README.md").read_text("utf-8"))
+        result = json.loads(self.replay(name, 1).stdout)
+        self.assertTrue(result["same_outcome"], result)
+        self.assertIn(proof, result["sentence"])
+
+    def test_beanstalkd(self):
+        self.assert_recorded("beanstalkd-compaction", "job 1 is lost")
+
+    def test_etcd(self):
+        self.assert_recorded("etcd-transaction", "the key of the failed transaction has appeared")
+
+    def test_influxdb(self):
+        self.assert_recorded("influxdb-series", "the server does not become ready")
+
+    def test_knot(self):
+        self.assert_recorded("knot-zone-file", "the server does not become ready")
+
+    def test_tdb(self):
+        self.assert_recorded("tdb-failed-sync", "the commit has succeeded, but is rolled back")
+
+    def test_xapian(self):
+        self.assert_recorded("xapian-commit", "Block overwritten")
+
+    def test_a_missing_program_confirms_no_finding(self):
+        self.assertIn("doltlite: not found", self.replay("doltlite-commit", 2, "/nowhere").stderr)
 
 
 class Etcd(unittest.TestCase):

@@ -80,6 +80,11 @@ class Mistakes(Case):
         self.assertIn("no-such-server: not found", self.refusal(
             "start() { no-such-server; }\nready() { false; }\nclient() { true; }"))
 
+    def test_the_first_line_chooses_the_shell(self):
+        rest = "start() { [[ $NODE ]] && no-such-server; }\nready() { false; }\nclient() { true; }"
+        self.assertIn("no-such-server: command not found", self.refusal("#!/bin/bash\n" + rest))
+        self.assertIn("begins with #!/bin/zsh", self.refusal("#!/bin/zsh\n" + rest))
+
     def test_a_client_that_cannot_run_is_no_failure_of_the_server(self):
         self.assertRegex(self.refusal(self.IDLE + "client() { no-such-client; }"),
                          r"has never answered; .*/c\d.log")

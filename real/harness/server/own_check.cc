@@ -16,6 +16,14 @@
 #include "scenarios/assertions/record.h"
 
 namespace plumbline::harness {
+namespace {
+
+// The check has the whole environment, also in a simulated run.
+real::Secrets secrets_of_check(const ServerFile& file) {
+  return real::secrets_in_use().with(real::secrets_of_shell(file.own_files()));
+}
+
+}  // namespace
 
 Result<std::string> prepare_own_check(const checker::History& history, const std::string& folder) {
   const std::filesystem::path whole = std::filesystem::absolute(folder);
@@ -33,10 +41,9 @@ std::vector<checker::Report> read_own_check(const checker::History& history,
                                             const ServerFile& file) {
   constexpr std::size_t kReportsMax = 8;
   std::vector<checker::Report> reports;
-  // The check has had the whole environment, also in a simulated run.
   std::optional<real::Secrets> secrets;
   const auto all = [&]() -> const real::Secrets& {
-    if (!secrets) secrets = real::secrets_in_use().with(real::secrets_of_shell(file.own_files()));
+    if (!secrets) secrets = secrets_of_check(file);
     return *secrets;
   };
   const auto give_up = [&](const std::string& deed) {
@@ -127,16 +134,16 @@ class CheckTrial {
 
 }  // namespace
 
-Status try_own_check(const std::string& folder, const RunOwnCheck& run) {
+Status try_own_check(const std::string& folder, const ServerFile& file, const RunOwnCheck& run) {
   const CheckTrial trial(folder, "", run);
   if (!trial.end()) return trial.end().error();
   const bool has_begun = content_of(trial.file("unread")) != kRuinedLine || trial.has_finding();
   if (has_begun || (trial.end()->process.code == 0 && !has_text(trial.file("check.log"))))
     return {};
-  return Error{Errc::kInvalid, "check() cannot start: it has ended with " +
-                                   trial.end()->process.text() +
-                                   " before it read the history; correct that function" +
-                                   last_output(trial.file("check.log"))};
+  return Error{Errc::kInvalid,
+               "check() cannot start: it has ended with " + trial.end()->process.text() +
+                   " before it read the history; correct that function" +
+                   secrets_of_check(file).mask(last_output(trial.file("check.log")))};
 }
 
 bool can_own_check_fail(const checker::History& history, const std::string& folder,

@@ -30,7 +30,7 @@ struct OwnCheckEnd {
 using RunOwnCheck =
     std::function<Result<OwnCheckEnd>(const std::string& commands, const std::string& folder)>;
 // Errors: kInvalid, if the check fails or complains before it has read any input; kIo.
-Status try_own_check(const std::string& folder, const RunOwnCheck& run);
+Status try_own_check(const std::string& folder, const ServerFile& file, const RunOwnCheck& run);
 // Whether it treats a ruined history differently. REQUIRES: it has just passed `history`.
 bool can_own_check_fail(const checker::History& history, const std::string& folder,
                         const RunOwnCheck& run);

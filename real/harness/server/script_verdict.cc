@@ -437,7 +437,8 @@ Status ScriptRun::try_own_check(const Result<std::string>& folder, const RunToEn
   }
   if (!file().checks(world_.scenario.workloads.front().kind)) return {};
   if (!folder) return folder.error();
-  return harness::try_own_check(*folder, std::bind_front(&ScriptRun::call_own_check, this, run));
+  return harness::try_own_check(*folder, file(),
+                                std::bind_front(&ScriptRun::call_own_check, this, run));
 }
 
 // A history without its final operations could make the check see a loss.

@@ -92,7 +92,6 @@ Status add_faults(const BinArguments& arguments, scenarios::Scenario& scenario) 
       return refuse_option(
           "--faults " + name +
           ": Maelstrom has only partition, kill and pause; use sim --bin for other faults");
-    if (arguments.program.as_maelstrom && arguments.nodes < shape_of(*kind).nodes_min()) continue;
     if (const std::uint32_t needed = shape_of(*kind).nodes_min(); arguments.nodes < needed)
       return refuse_option("--faults " + name + " needs at least --nodes " +
                            std::to_string(needed));

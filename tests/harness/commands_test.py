@@ -88,9 +88,10 @@ class Schedule(Commands):
 
     def test_a_command_that_a_fault_kills_does_not_fail(self):
         self.write(singleton_driver_a="sleep 1000", finally_b="exit 1")
-        self.assertIn("no last command has run",
+        self.assertIn("finally_b has run in no seed",
                       self.sim(self.script("TEST_COMMANDS_n1=t"),
-                               self.scenario(fault("kill", 2)), code=PASSED))
+                               self.scenario(fault("kill", 2)), code=INDETERMINATE))
+        self.assertEqual(self.results()[0]["verdict"], "pass")
 
     def test_python_keeps_its_compiled_modules(self):
         self.write(first_a="echo 1 >m.py; python3 -Sc 'import m'; ls __pycache__/m.*")
@@ -100,7 +101,7 @@ class Schedule(Commands):
         self.write(parallel_driver_a="")
         words = ("--time=2", "--faults=kill")
         self.assertIn("SPARED_NODES=none",
-                      self.sim(self.script("TEST_COMMANDS_n1=t"), *words, code=PASSED))
+                      self.sim(self.script("TEST_COMMANDS_n1=t"), *words, code=INDETERMINATE))
         self.assertIn("no faults", self.results()[0]["sentence"])
         self.sim(self.script("TEST_COMMANDS_n1=t SPARED_NODES=none"), *words, code=PASSED)
         self.assertIn("faults: kill", self.results()[0]["sentence"])
@@ -188,7 +189,7 @@ class Failures(Commands):
 
     def test_mistakes_are_named_before_any_seed(self):
         self.write(README="", first_a="echo no table; exit 1")
-        self.write("other", paralel_driver_a="", helper_b="")
+        self.write("other", helper_b="")
         for folder, content, mode in [("mode", "#!/bin/sh\n", 0o644), ("bare", "true\n", 0o755),
                                       ("crlf", "#!/bin/sh\r\n", 0o755)]:
             self.write(folder)
@@ -208,9 +209,9 @@ class Failures(Commands):
             with self.subTest(line):
                 self.assertRegex(self.sim(self.script(line), *CALM, *words, code=USAGE), text)
 
-    def test_a_misspelt_prefix_gets_a_note(self):
+    def test_a_misspelt_prefix_is_refused(self):
         self.write(anytime_a="", paralel_driver_b="exit 1")
-        self.assertIn("paralel_driver_b never runs", self.sim(self.script(), *CALM, code=PASSED))
+        self.assertIn("paralel_driver_b never runs", self.sim(self.script(), *CALM, code=USAGE))
 
 
 if __name__ == "__main__":

@@ -207,7 +207,9 @@ for one in map(json.loads, sys.stdin):
                 ("generate() { echo hello; }", USAGE, "generate() has printed hello"),
                 ("generate() { exit 3; }", USAGE, "generate() has ended with exit code 3"),
                 ("generate() { true; }", INDETERMINATE, "idle"),
-                ("check() { echo oops >&2; false; }", INDETERMINATE, "ends with: oops"),
+                ("check() { echo oops >&2; false; }", USAGE, "check() cannot start"),
+                ("check() { cat >/dev/null; echo oops >&2; false; }", INDETERMINATE,
+                 "ends with: oops"),
                 ("""check() { echo '{"message": "", "operations": [-1]}'; }""", INDETERMINATE,
                  'must be the "index"')):
             self.assertIn(reason, self.real(self.toy(self.IDS + line + "\nRECOVER_WITHIN=15"),

@@ -6,6 +6,7 @@ import platform
 import re
 import unittest
 
+from harness.crash_points.budget import status_within_budget
 from support import ROOT, Place, given, main
 from support.containers import require_hosts
 
@@ -49,6 +50,8 @@ class Rows(unittest.TestCase):
             ran = place.run(ROWS / "run", row, "--jobs=1", "--out=out", *options, text=True,
                             timeout=None)
             cpu = sum(os.times()[2:4]) - cpu
+            if control and row in LARGE:
+                code = status_within_budget(place.path / "out")
             self.assertEqual(ran.returncode, code, ran.stdout + ran.stderr)
             [checked] = re.findall(r"checked .* disks?", ran.stdout)
             print(f"{row}{', control' * control}: {cpu:.1f} CPU s, {checked}", flush=True)

@@ -13,6 +13,8 @@ from support import given, main
 from support.containers import require_hosts
 
 # The shell alone is much cheaper than the toy. Its server takes no requests.
+# Plumbline also tries a check on other input.
+NEEDS_JSON = "if head -c 1 | grep -qv {; then exit 1; fi"
 SHELL = QUICK + """
 start() { exec sleep 1000; }
 ready() { true; }
@@ -104,8 +106,9 @@ if len(pair) == 2 and pair[1]["called_ns"] > pair[0]["called_ns"] + 6e8:
         self.assertLess(result["before"]["operations"], len(self.calls(run)) / 3)
 
     def test_a_candidate_stops_if_it_has_not_failed_in_time(self):
-        script = self.toy(QUICK + 'check() { echo >>"$HERE/finished"; }', toy_server=(
-            "self.writes += 1", "request[3] != [1000029] or os._exit(3)"))
+        script = self.toy(QUICK + f'check() {{ {NEEDS_JSON}; echo >>"$HERE/finished"; }}',
+                          toy_server=("self.writes += 1",
+                                      "request[3] != [1000029] or os._exit(3)"))
         finished = self.open_pipe("finished")
         run = self.find(script, self.scenario(seconds=4))
         result, _ = self.shrink(run)
@@ -115,8 +118,7 @@ if len(pair) == 2 and pair[1]["called_ns"] > pair[0]["called_ns"] + 6e8:
 
 class Why(Shrinks):
     def test_the_chain_and_its_page_come_before_any_further_run(self):
-        script = self.script(SHELL + """
-check() {
+        script = self.script(SHELL + "\ncheck() { " + NEEDS_JSON + """
   echo $(cat "$HERE/told" "$HERE/page/report.html" | grep -c "The chain of causes") >>"$HERE/seen"
   echo '{"message": "wrong", "operations": [5]}'
 }""")

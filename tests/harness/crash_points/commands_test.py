@@ -9,6 +9,7 @@ import sys
 import unittest
 import xml.etree.ElementTree
 
+from harness.crash_points.budget import status_within_budget
 from support import ROOT, Place, main
 from support.program import SKIPPED
 
@@ -181,7 +182,8 @@ class Tools(Case):
         script = self.enterContext(Place()).path / "work.sh"
         script.write_text('echo "${WORD:?}" >$DATA/f', "utf-8")
         self.place.environment["WORD"] = "given"
-        self.crash(f"sh {script}", "true", code=0)
+        self.crash(f"sh {script}",
+                   "! tr -d '\\0' <$DATA/f | grep -qav given", code=0)
 
 
 class Mistakes(Case):
@@ -206,7 +208,8 @@ class Mistakes(Case):
         self.assertIn("The check ends with a hang", self.output)
 
     def test_a_check_that_can_find_little_is_pointed_out(self):
-        self.crash("echo a >$DATA/f; echo b >$DATA/f; echo a; echo b", "true", code=0)
+        self.crash("echo a >$DATA/f; echo b >$DATA/f; echo a; echo b",
+                   "! tr -d '\\0' <$DATA/f | grep -qav '^[ab]$'", code=0)
         self.assertIn("the work has printed nothing before its last", self.output)
         self.assertIn("the check also passes if the whole work is lost", self.output)
 
@@ -272,7 +275,11 @@ class Long(OurStore):
         for store in ("map", "mvcc", "controller", "ring", "partition"):
             with self.subTest(store):
                 self.place.environment["STORE"] = store
-                self.crash("sh plumbd/work.sh", "sh plumbd/check.sh", f"--out={store}", code=0)
+                ran = self.place.run(self.place.programs / "plumbline", "crash", "--jobs=1",
+                                     "--run=sh plumbd/work.sh", "--check=sh plumbd/check.sh",
+                                     f"--out={store}", text=True, timeout=None)
+                self.assertEqual(ran.returncode, status_within_budget(self.place.path / store),
+                                 ran.stdout + ran.stderr)
 
 
 if __name__ == "__main__":

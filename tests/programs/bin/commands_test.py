@@ -83,7 +83,7 @@ class Commands(Maelstrom):
         for options, wanted in (
                 ("--nodes n1 --log-net-send", "n1.1 net.send"),
                 ("--nodes-file names -n x --log-net-send", "b.1 net.send"),
-                ("--nodes n1,n2 --node-count 1 --nemesis partition --log-net-send", "n0.1 net"),
+                ("--nodes n1,n2 --node-count 1 --log-net-send", "n0.1 net"),
                 ("--node-count 1 --concurrency 50 --rate 9 --rate 1 --no-ssh", ""),
                 ("--node-count 1 --consistency-models serializable –-nemesis", "two hyphens")):
             self.assertIn(wanted, self.maelstrom(f"echo {options}"))
@@ -95,6 +95,7 @@ class Commands(Maelstrom):
         for options, advice in (("--nodes 3,4", "neither a number"), ("--nodes a,a", "twice"),
                                 ("--nodes c1", "a client"), ("--nemesis loss", "sim --bin"),
                                 ("--time-limt 3", "did you mean --time-limit"),
+                                ("--node-count 1 --nemesis partition", "at least --nodes 2"),
                                 ("--nemesis kill --nemesis-interval nan", "--fault-interval nan")):
             self.assertIn(advice, self.maelstrom(f"echo {options}", code=2))
 

@@ -98,7 +98,7 @@ struct Cluster {
   std::string explained_run = {};
   std::string preemptions = {};  // where that run has them: "at add (server+0x11a9)"
   std::string stacks = {};       // A few lines, of its first seed.
-  std::set<std::string> former_identities = {};  // Of its seeds, as versions up to 0.5.0 had them.
+  std::set<std::string> former_identities = {};  // Of its seeds, as earlier releases had them.
 
   const std::string& key() const { return identity.empty() ? signature : identity; }
   const SeedLine& first() const { return examples.front(); }

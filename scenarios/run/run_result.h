@@ -116,7 +116,7 @@ struct RunResult {
   // Of a crash, or of stuck nodes: all, and the few lines for a terminal. Both are plain text.
   std::string stacks = {};
   std::string brief_stacks = {};
-  // What the property of this crash was up to 0.5.0, when it came from the log. Empty if the same.
+  // The property of the crash as which an earlier release knew this failure. It may be empty.
   std::string former_property = {};
   // "due" and "sent" of those that the rate asks for; "final" of the ending.
   std::map<std::string, std::uint64_t> requests = {};

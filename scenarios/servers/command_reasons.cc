@@ -12,6 +12,7 @@
 
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
+#include "real/inputs/secrets.h"
 #include "real/inputs/variables.h"
 #include "reports/text.h"
 #include "scenarios/programs/failures/message.h"
@@ -44,11 +45,11 @@ std::map<std::string, std::string> files_in(const std::string& folder) {
 }  // namespace
 
 std::string cause_of(const test_results::FailedTest& test) {
-  return scenarios::bounded_word(reports::plain(test.name));
+  return scenarios::bounded_word(reports::plain(real::masked(test.name)));
 }
 
 std::string sentence_of(const test_results::FailedTest& test) {
-  std::istringstream words(test.message.substr(0, kTestMessageBytesMax));
+  std::istringstream words(real::masked(test.message).substr(0, kTestMessageBytesMax));
   std::string message;
   for (std::string word; words >> word;) {
     const bool repeats_place = message.empty() && !test.place.empty() && word.ends_with(test.place);
@@ -57,8 +58,8 @@ std::string sentence_of(const test_results::FailedTest& test) {
   const auto shown = [](const std::string& text) {
     return reports::plain(reports::shortened(text, kTestMessageLettersMax));
   };
-  return shown(test.name) + " fails" + (test.place.empty() ? "" : " at " + shown(test.place)) +
-         shown(message);
+  return shown(real::masked(test.name)) + " fails" +
+         (test.place.empty() ? "" : " at " + shown(real::masked(test.place))) + shown(message);
 }
 
 void ask_for_reports(const std::string& log, const std::vector<std::string>& inherited,

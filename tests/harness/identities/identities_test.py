@@ -90,30 +90,12 @@ class Hangs(Case):
         for bug in "deadlock", "reversed", "crowded":
             self.assert_only(self.run_line(f"{STUCK} {bug}"), f"{HANG}/with:{DEADLOCK}")
 
-    def test_an_accepted_deadlock_hides_no_other_hang(self):
-        accepted = self.accept(*self.run_line(f"{STUCK} deadlock"))
-        self.campaign("sim", f"--run={STUCK} reversed", accepted, "--seeds=2", code=0)
-        for bug, detail in ("audit", "lock_both,audit+lock_both,deposit"), (
-                "reply", "await_reply+main"):
-            self.assert_only(self.run_line(f"{STUCK} {bug}", accepted), f"{HANG}/with:{detail}")
-
-    def test_two_assertions_of_one_function_differ(self):
-        for bug, word in ("unsorted", "issorted"), ("duplicate", "isunique"):
-            self.assert_only(self.run_line(f"{STUCK} {bug}"),
-                             f"command/crash/SIGABRT-in-main/node/with:Assertion-{word}-failed")
-
     def test_a_server_that_keeps_a_command_waiting_has_its_stuck_threads(self):
         for bug, detail in ("crowded", DEADLOCK), ("flush", "await_flush"):
             failures = self.run_commands(start=f"{STUCK} {bug} serves",
                                          singleton_driver_a="exec sleep 1000")
             self.assert_only(failures,
                              f"server/liveness/endless-command/singleton_driver_a/with:{detail}")
-
-    def test_a_check_that_hangs_or_crashes_at_a_crash_point_has_its_functions(self):
-        for bug, detail in ("deadlock", f"hang-in-{DEADLOCK}"), ("index", "SIGSEGV-in-read_index"):
-            failures = self.campaign("crash", "--run=echo a >$DATA/f", "--max-failures=1",
-                                     f"--check=[ ! -e $DATA/f -o -s $DATA/f ] || {STUCK} {bug}")
-            self.assertEqual({one.partition("/with:")[2] for one in failures}, {detail})
 
 
 class Runners(Case):
@@ -130,20 +112,12 @@ class Runners(Case):
         self.assertEqual({one.partition("/with:")[2] for one in failures},
                          {"Sum.Adds", "Name.Equal"})
 
-    def test_tap_on_stdout_counts(self):
-        self.assert_each_counts(TAP, "adds", "divides")
-        self.assert_reported("adds fails at sum.t:7")
-
-    def test_a_report_counts_in_any_folder_unless_it_is_older_than_the_command(self):
-        for name in "old", "a", "b":
-            self.write(f"{name}.xml", f'<testsuite><testcase name="{name}"><failure/></testcase>'
-                                      "</testsuite>")
-        self.assert_each_counts("cp a.xml new.xml; cp b.xml $DATA/report; exit 1", "a", "b")
-
-    def test_accepted_tests_hide_no_crash_after_them(self):
-        line = TAP.replace("exit 1", f"{STUCK} entry")
-        self.assertIn("command/crash/SIGSEGV-in-read_entry/node",
-                      self.run_line(line, self.accept(TEST + "adds", TEST + "divides")))
+    def test_a_secret_in_a_report_is_masked(self):
+        self.place.environment["TOKEN"] = "k7Qx2mVz9pLw"
+        self.run_line('echo "<testsuite><testcase name=\'logs in with $TOKEN\'><failure>$TOKEN is '
+                      'refused</failure></testcase></testsuite>" >r.xml; exit 1')
+        self.assert_reported("logs in with ${TOKEN} fails: ${TOKEN} is refused")
+        self.assertNotIn("k7Qx2mVz9pLw", self.read("out/results.jsonl"))
 
 
 class Commands(Case):
@@ -162,21 +136,8 @@ class Commands(Case):
         self.assertRegex(self.tool("replay", further), r"(?m)^(?!note).*is wrong in")
         self.run_commands(self.accept(first, second), code=0)
 
-    def test_a_test_command_that_crashes_has_its_functions(self):
-        failures = self.run_commands(singleton_driver_a=f"{STUCK} entry")
-        self.assertEqual({one.partition("/with:")[2] for one in failures},
-                         {"SIGSEGV-in-read_entry"})
 
-    def test_the_whole_message_of_a_command_counts_without_its_values(self):
-        def identities(message):
-            return set(self.run_line(f"echo 'the check of the bank has failed; {message}'; exit 1"))
-
-        lost = identities("17 rows of /tmp/a are lost")
-        self.assertEqual(lost, identities("5 rows of /srv/b are lost"))
-        self.assertNotEqual(lost, identities("17 rows of /tmp/a are doubled"))
-
-
-class Upgrades(Case):
+class WithLedger(Case):
     """The program has the deadlock that the file `bug` names."""
 
     LINE = f"{STUCK} $(cat bug)"
@@ -199,17 +160,20 @@ class Upgrades(Case):
             if ledger.execute("PRAGMA user_version").fetchone() == (2,):
                 ledger.execute("UPDATE campaigns SET time = date")
 
-    def test_one_deadlock_inherits_the_history_and_the_acceptance_of_all(self):
-        for archive in "bin-3476e84.tar.gz", "server-d93b3e23.tar.gz":
-            with self.subTest(archive):
-                self.put_hang_into_released_ledger(archive)
-                words = "--ledger=ledger.db", self.accept(HANG)
-                (heir,) = self.night("deadlock", *words, code=0).values()
-                self.assertEqual((heir["identity"], heir["status"], heir["first"]["date"]),
-                                 (f"{HANG}/with:{DEADLOCK}", "known", "2020-01-01"))
-                self.assertIn(f"now counts only for {heir['identity']}", self.output)
-                other = self.night("reply", *words, code=1)[f"{HANG}/with:await_reply+main"]
-                self.assertEqual((other["status"], other["accepted_until"]), ("new", ""))
+    def assert_one_deadlock_inherits(self, archive):
+        self.put_hang_into_released_ledger(archive)
+        words = "--ledger=ledger.db", self.accept(HANG)
+        (heir,) = self.night("deadlock", *words, code=0).values()
+        self.assertEqual((heir["identity"], heir["status"], heir["first"]["date"]),
+                         (f"{HANG}/with:{DEADLOCK}", "known", "2020-01-01"))
+        self.assertIn(f"now counts only for {heir['identity']}", self.output)
+        other = self.night("reply", *words, code=1)[f"{HANG}/with:await_reply+main"]
+        self.assertEqual((other["status"], other["accepted_until"]), ("new", ""))
+
+
+class Upgrades(WithLedger):
+    def test_one_deadlock_inherits_the_entry_in_a_ledger_of_version_2(self):
+        self.assert_one_deadlock_inherits("server-d93b3e23.tar.gz")
 
     def test_without_a_ledger_a_former_identity_accepts_only_a_single_failure(self):
         former = "command/crash/exit-not-ok---divides/node"
@@ -218,7 +182,56 @@ class Upgrades(Case):
         self.assertIn(f"in its place: {TEST}adds {TEST}divides", self.output)
 
 
-class Long(Case):
+class Long(WithLedger):
+    def test_one_deadlock_inherits_the_entry_in_a_ledger_of_version_1(self):
+        self.assert_one_deadlock_inherits("bin-3476e84.tar.gz")
+
+    def test_an_accepted_deadlock_hides_no_other_hang(self):
+        accepted = self.accept(*self.run_line(f"{STUCK} deadlock"))
+        self.campaign("sim", f"--run={STUCK} reversed", accepted, "--seeds=2", code=0)
+        for bug, detail in ("audit", "lock_both,audit+lock_both,deposit"), (
+                "reply", "await_reply+main"):
+            self.assert_only(self.run_line(f"{STUCK} {bug}", accepted), f"{HANG}/with:{detail}")
+
+    def test_two_assertions_of_one_function_differ(self):
+        for bug, word in ("unsorted", "issorted"), ("duplicate", "isunique"):
+            self.assert_only(self.run_line(f"{STUCK} {bug}"),
+                             f"command/crash/SIGABRT-in-main/node/with:Assertion-{word}-failed")
+
+    def test_a_check_that_hangs_or_crashes_at_a_crash_point_has_its_functions(self):
+        for bug, detail in ("deadlock", f"hang-in-{DEADLOCK}"), ("index", "SIGSEGV-in-read_index"):
+            failures = self.campaign("crash", "--run=echo a >$DATA/f", "--max-failures=1",
+                                     f"--check=[ ! -e $DATA/f -o -s $DATA/f ] || {STUCK} {bug}")
+            self.assertEqual({one.partition("/with:")[2] for one in failures}, {detail})
+
+    def test_a_report_counts_in_any_folder_unless_it_is_older_than_the_command(self):
+        for name in "old", "a", "b":
+            self.write(f"{name}.xml", f'<testsuite><testcase name="{name}"><failure/></testcase>'
+                                      "</testsuite>")
+        self.assert_each_counts("cp a.xml new.xml; cp b.xml $DATA/report; exit 1", "a", "b")
+
+    def test_accepted_tests_hide_no_crash_after_them(self):
+        line = TAP.replace("exit 1", f"{STUCK} entry")
+        self.assertIn("command/crash/SIGSEGV-in-read_entry/node",
+                      self.run_line(line, self.accept(TEST + "adds", TEST + "divides")))
+
+    def test_a_test_command_that_crashes_has_its_functions(self):
+        failures = self.run_commands(singleton_driver_a=f"{STUCK} entry")
+        self.assertEqual({one.partition("/with:")[2] for one in failures},
+                         {"SIGSEGV-in-read_entry"})
+
+    def test_the_whole_message_of_a_command_counts_without_its_values(self):
+        def identities(message):
+            return set(self.run_line(f"echo 'the check of the bank has failed; {message}'; exit 1"))
+
+        lost = identities("17 rows of /tmp/a are lost")
+        self.assertEqual(lost, identities("5 rows of /srv/b are lost"))
+        self.assertNotEqual(lost, identities("17 rows of /tmp/a are doubled"))
+
+    def test_tap_on_stdout_counts(self):
+        self.assert_each_counts(TAP, "adds", "divides")
+        self.assert_reported("adds fails at sum.t:7")
+
     def test_pytest_needs_no_option(self):
         self.write("test_sum.py", "def test_adds():\n    assert 1 + 1 == 3\n"
                                   "def test_name():\n    raise KeyError('a')\n")

@@ -89,8 +89,8 @@ class Records(Writing):
         self.assert_failed(ways)
 
     def test_a_false_assertion_counts_whatever_its_details_are(self):
-        self.assertIn(r'details: {"k":"\\xff', self.sim("--run", self.writer([*DETAILS, "long"]),
-                                                       "--faults=none", code=VIOLATION))
+        told = self.sim("--run", self.writer([*DETAILS, "long"]), "--faults=none", code=VIOLATION)
+        self.assertIn(r'details: {"k":"\\xff', told)
         self.assert_failed([*DETAILS, "long"])
 
     def test_a_true_assertion_with_odd_details_passes(self):
@@ -141,10 +141,10 @@ class Modes(Writing):
                                                     "--fail-calls", code=VIOLATION))
 
     def test_the_setup_and_the_check_of_a_script_assert(self):
-        for function, rest, text in (("setup", "touch journal", '"kept" is false'),
-                                     ("check", "true", "check() has written")):
+        for function, first, text in (("setup", "touch journal", '"kept" is false'),
+                                      ("check", "cat >/dev/null", "check() has written")):
             with self.subTest(function):
-                self.toy(f"{function}() {{ {SAYS_FALSE}; {rest}; }}")
+                self.toy(f"{function}() {{ {first}; {SAYS_FALSE}; }}")
                 self.assertIn(text, self.sim(*ALONE, "--faults=none", code=VIOLATION))
 
 

@@ -27,6 +27,8 @@ printf "user:$PW" | base64; echo "$PW" >"$DATA/$PW"; sync"""
 ASSERTS = r"""
 printf '{"antithesis_assert": {"id": "%s", "condition": false, "details": ["%s"]}}\n' \
 "$PW" "$DSN" >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"""
+SERVICE_FAILS = r"""printf '{"antithesis_assert": {"id": "%s", "condition": false}}\n' "$$A" \
+>>$$ANTITHESIS_OUTPUT_DIR/sdk.jsonl; exec sleep 999"""
 CLIENT = r"""client() { while read -r line; do echo "$PW" >&2
   echo "{\"type\": \"ok\", \"note\": \"$DSN\", \"server\": \"$PW\", \"results\": [\"$PW\"]}"
 done; }
@@ -159,10 +161,11 @@ class Modes(WithSecrets):
         self.assert_has_no_hash()
 
     def test_a_resolved_compose_file(self):
-        line = "echo $$A $$LEVEL; cat /run/secrets/key; sleep 20; kill -SEGV $$$$"
-        self.write("compose.json", self.project(command=["sh", "-c", f"sh -c '{line}'"],
+        line = "echo $$A $$LEVEL; cat /run/secrets/key; " + SERVICE_FAILS
+        self.write("compose.json", self.project(command=["sh", "-c", line],
                                                 environment={"A": "Qz9Mark8", "LEVEL": "3"}))
-        self.sim("compose.json", "--faults=none", "--time=25", code=VIOLATION)
+        self.assertIn('"${A}" is false',
+                      self.sim("compose.json", "--faults=none", "--time=1", code=VIOLATION))
         self.assertRegex(self.log("app"), r"^\${A} 3\n\${key}\n")
         self.assert_has_no_hash("compose.json", "key.txt")
 
@@ -207,11 +210,11 @@ class Long(WithSecrets):
         self.write(".env", "export OF_DOT='Qz9Mark a'\nIN_LINE=Qz9Markb # a comment\n")
         self.write("prod.env", "OF_FILE=Qz9Markc\n")
         line = ("echo $$A $$PW $$OF_FILE ${IN_LINE} $$OWN ${DSN}; cat /run/secrets/key; "
-                "sleep 20; exit 3")
+                + SERVICE_FAILS)
         self.write("compose.yaml", "# YAML includes JSON.\n" + self.project(
             command=["sh", "-c", line], env_file="prod.env",
             environment=["A=pg://me:${OF_DOT}@db", "PW", "OWN=http://app:80/own"]))
-        self.sim("compose.yaml", "--faults=none", "--time=25", code=VIOLATION)
+        self.sim("compose.yaml", "--faults=none", "--time=1", code=VIOLATION)
         self.assertEqual(self.log("app"),
                          "${A} ${PW} ${OF_FILE} ${IN_LINE} http://app:80/own ${DSN}\n${key}\n")
         self.assert_has_no_hash(".env", "prod.env", "key.txt")

@@ -99,7 +99,8 @@ struct SecretForm {
     // "postgres" is no piece of a URL.
     const bool is_prose = text.find_first_of(": ") != std::string::npos &&
                           std::ranges::all_of(text.substr(from, size), is_lower_char);
-    return !is_prose && (from + size == text.size() || (from == 0 && ends_word(in, end)));
+    const bool is_cut = from == 0 && (end == in.size() || !is_in_word(in[end]));
+    return !is_prose && (is_cut || from + size == text.size());
   }
 };
 

@@ -166,6 +166,7 @@ class RealJob {
  private:
   harness::ProcessClusterOptions cluster_options();
   Status clear_directory() const;
+  void remove_data() const;
   Status save(const RunResult& result) const;
   void print(const RunResult& result, const harness::RealRun& run) const;
   scenarios::ResultLine line_of(const RunResult& result) const {
@@ -219,12 +220,17 @@ Status RealJob::save(const RunResult& result) const {
   std::ofstream results(fs::path(arguments_.out) / "results.jsonl", std::ios::app);
   if (has_result(result)) results << scenarios::to_json(line_of(result)) << std::endl;
   if (!results) return Error{Errc::kIo, "cannot write " + arguments_.out + "/results.jsonl"};
-  if (arguments_.keep_data) return {};
+  remove_data();
+  return {};
+}
+
+// The files of a server may have its secrets.
+void RealJob::remove_data() const {
+  if (arguments_.keep_data) return;
   std::error_code ignored;
   for (const fs::directory_entry& entry : fs::directory_iterator(directory_ / "nodes", ignored)) {
     if (entry.is_directory()) fs::remove_all(entry.path(), ignored);
   }
-  return {};
 }
 
 void RealJob::print(const RunResult& result, const harness::RealRun& run) const {
@@ -279,6 +285,7 @@ Exit RealJob::run(const FaultDemands& demands, std::string& results) {
   });
   if (!plain && !silent) print_progress("\r\033[K");
   if (!ran) {
+    if (!setup_.launch.empty()) remove_data();
     complain(ran.error().detail);
     if (interrupted()) return Exit::kInterrupted;
     return ran.error().code == Errc::kIo ? Exit::kInfrastructure : Exit::kUsage;

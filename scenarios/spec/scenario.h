@@ -421,7 +421,6 @@ struct ProgramSpec {
   // No file has the following.
   // The caller sets it to test the program that the shell's variables lead to, and not to replay.
   bool follows_shell = false;
-  std::vector<std::string> unrecorded_variables = {};      // such as secrets
   std::map<std::string, std::uint64_t> start_inputs = {};  // see real/inputs/inputs.h
 
   friend bool operator==(const ProgramSpec&, const ProgramSpec&) = default;

@@ -155,11 +155,12 @@ class Compose(WithImage):
     def test_volumes_keep_their_meanings_across_a_loss_of_power(self):
         self.image("own", entry("data/seed", b"of the image\n"))
         self.write("settings", "of the checkout\n")
+        self.write("password", "sesame\n")
         line = ("cat /data/seed /etc/settings /run/secrets/key; ! touch /etc/settings 2>/dev/null\n"
                 f"if [ -e /data/kept ]; then ls /anonymous /empty /memory; {FAILS}; fi\n"
                 "while sleep 0.2; do echo >>/data/kept; touch /anonymous/a /empty/b /memory/c\n"
                 "sync; done")
-        self.project({"secrets": {"key": {"file": "settings"}}}, db={
+        self.project({"secrets": {"key": {"file": "password"}}}, db={
             "image": "own", "command": sh(line), "tmpfs": ["/memory:size=1m"],
             "secrets": [{"source": "key"}],
             "volumes": [{"type": "volume", "source": "data", "target": "/data"},
@@ -168,7 +169,7 @@ class Compose(WithImage):
                         {"type": "bind", "source": "./settings", "target": "/etc/settings",
                          "read_only": True}]})
         self.run_project("--faults=power-loss", "--time=2", code=VIOLATION)
-        self.assertIn("of the image\nof the checkout\nof the checkout\n"
+        self.assertIn("of the image\nof the checkout\n${key}\n"
                       "/anonymous:\na\n\n/empty:\nb\n\n/memory:\n", self.log("db"))
         self.assertNotIn("/memory:\nc", self.log("db"))
         self.assertFalse((self.folder / "missing").exists())
@@ -233,7 +234,7 @@ class Compose(WithImage):
 
     def test_compose_resolves_yaml_with_the_recorded_variables(self):
         self.project(one={"command": sh(f"echo WORD; {FAILS}; {STAYS}")})
-        self.write("Compose.YML", "services: {one: {command: $GREETING}}")
+        self.write("Compose.YML", "services: {one: {command: $GREETING}} # such as hello")
         (self.folder / "bin").mkdir()
         self.variables["PATH"] = str(self.folder / "bin")
         for name in ("grep", "sed"):

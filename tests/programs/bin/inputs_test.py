@@ -88,7 +88,8 @@ class Reuse(Node):
         self.assertNotIn("skipped", self.run_node(0, command="maelstrom test"))
 
     def test_a_node_gets_the_variables_that_it_names_and_a_replay_has_them(self):
-        self.write_node("os.getenv('MODE') == 'wrong' and 'hidden' not in os.environ.values()")
+        self.write_node("os.getenv('MODE', 'right') == 'wrong'"
+                        " and 'hidden' not in os.environ.values()")
         self.run_node(0, MODE="right")
         self.assertIn("a variable", self.run_node(1, MODE="wrong", UNNAMED="hidden"))
         self.run_node(1, command="maelstrom test", MODE="wrong")

@@ -1,10 +1,12 @@
 #include "real/harness/server/own_check.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <optional>
+#include <set>
 
 #include "checker/own_checks.h"
 #include "nodes/base/for_terminal.h"
@@ -132,6 +134,24 @@ class CheckTrial {
   Result<OwnCheckEnd> end_ = Error{Errc::kIo, "cannot write the input of check()"};
 };
 
+// A check may only search its input for one kind of answer, as grep does.
+std::string odd_answers_to(checker::Operation call, std::size_t index) {
+  using checker::Value;
+  std::string lines;
+  call.outcome = checker::Outcome::kOk;
+  for (const Value& odd : {Value(), Value(false), Value(-1), Value(0), Value(INT32_MAX), Value(""),
+                           Value(Value::List()), Value(Value::List(2, -1))}) {
+    call.results = {odd};
+    lines += operation_line(call, index);
+  }
+  call.results = {};
+  for (const checker::Outcome outcome : {checker::Outcome::kFail, checker::Outcome::kUnknown}) {
+    call.outcome = outcome;
+    lines += operation_line(call, index);
+  }
+  return lines;
+}
+
 }  // namespace
 
 Status try_own_check(const std::string& folder, const ServerFile& file, const RunOwnCheck& run) {
@@ -150,12 +170,14 @@ bool can_own_check_fail(const checker::History& history, const std::string& fold
                         const RunOwnCheck& run) {
   // Each operation happens twice, and then once more with the results of another one.
   std::string lines;
+  std::set<std::string> functions;
   const auto& all = history.operations;
   for (std::size_t i = 0; i < all.size(); ++i) {
     checker::Operation wrong = all[i];
     wrong.results = all[all.size() - 1 - i].results;
     const std::string line = operation_line(all[i], i);
     lines += line + line + operation_line(wrong, i);
+    if (functions.emplace(all[i].name()).second) lines += odd_answers_to(all[i], i);
   }
   const CheckTrial trial(folder, lines, run);
   // A pipe hides the status of a program that rejects its input, but not its complaint.

@@ -142,6 +142,7 @@ BIN = [
 TOY = {path.name: path.read_text("utf-8")
        for path in (support.ROOT / "examples/servers/toy").glob("*.*")}
 PARSES = "python3 -Sc 'import json, sys; list(map(json.loads, sys.stdin))'"
+SEARCHES = """check() { ! grep -qF '"%s":[-' || echo '{"message": "a negative value"}'; }"""
 LOGS = "start() { export DATA=%s; mkdir -p $DATA; cd $DATA; setup; " \
        'while sleep 0.2; do echo >>$OLDPWD/log; done & exec python3 "$HERE/toy_server.py"; }'
 
@@ -185,6 +186,8 @@ SERVER = [
         r"(?s)check\(\) cannot start.*missing.py", toy(f"check() {{ {PARSES}; }}"), is_long=True),
     Row("a check that ignores the history", toy("check() { cat >/dev/null; }"), INDETERMINATE,
         r"check\(\) cannot fail", toy(f"check() {{ {PARSES} | cat; }}")),
+    Row("a search for a field that no line has", toy(SEARCHES % "result"), INDETERMINATE,
+        r"check\(\) cannot fail", toy(SEARCHES % "results")),
     Row("data that no loss of power reaches",
         toy("BUG=loses-tail\n" + LOGS % "/run/toy", "--faults=power-loss"), INDETERMINATE,
         "files that no fault of a disk reaches", toy(LOGS % "$DATA", "--faults=power-loss"),

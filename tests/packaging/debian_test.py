@@ -55,9 +55,14 @@ class InNewDebian(installed.Case):
         sources = debian_sources(self.suite)
         for name, text in sources.items():
             (self.folder / name).write_text(text)
+        # The new system uses this machine's mirror, and so needs its settings for that, such as a proxy.
+        settings = self.folder / "apt.conf"
+        settings.write_text(self.call("apt-config", "dump", "Acquire::http", "Acquire::https",
+                                      "Acquire::Check-Date", "Acquire::Check-Valid-Until").stdout)
         # Without syncs, because this system need not survive a crash.
         self.call("unshare", "--mount", "mmdebstrap", "--variant=apt", "--dpkgopt=force-unsafe-io",
-                  self.suite, self.root, *(self.folder / name for name in sources))
+                  f"--aptopt={settings}", self.suite, self.root,
+                  *(self.folder / name for name in sources))
         (self.root / "empty").mkdir()
         self.inside(f"echo {USER}:x:1500:100::/home/{USER}:/bin/sh >>/etc/passwd && "
                     f"install -d -o {USER} /home/{USER} && apt-get update")

@@ -84,7 +84,7 @@ class LinuxFates {
                                   : SectorFate{};
       ages_[i] = fate.kind == SectorFate::Kind::kOld ? versions[i] : fate.version;
     }
-    if (slot.cached == nullptr && slot.dirty == UINT8_MAX) {
+    if (journal_.is_punched(file_, page)) {
       const bool is_punched = ages_[0] == 0;
       for (std::uint32_t& age : ages_) age = is_punched ? 0 : std::max(age, 1U);
     }

@@ -167,8 +167,7 @@ void FileSystem::punch(const Name& file, std::string_view path, std::uint64_t fr
   to = std::min(to, file.file->size());
   if (from >= to) return;
   announce({Kind::kWrite, std::string(path), "", file.file->id(), from, to - from});
-  journal_.note_size(state_, file, to);
-  journal_.forget_direct_writes(file, from, to);
+  journal_.note_punch(state_, file, from, to);
   file.file->clear(from, to);
   disk_.tell(kPunch, name_in_trace(path), from, to - from);
   crash_if_armed();

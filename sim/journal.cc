@@ -109,6 +109,18 @@ void Journal::note_resize(const Name& file) {
   if (!files_.contains(file.file->id())) return;
   unsynced(file).failed_size.reset();
   unsynced(file).direct_pages.clear();
+  unsynced(file).punched_pages.clear();
+}
+
+void Journal::note_punch(const DiskState& disk, const Name& file, std::uint64_t from,
+                         std::uint64_t to) {
+  note_size(disk, file, to);
+  forget_direct_writes(file, from, to);
+  const Inode::Pages& pages = file.file->pages();
+  for (auto page = pages.lower_bound((from + kPageBytes - 1) / kPageBytes);
+       page != pages.end() && (page->first + 1) * kPageBytes <= to; ++page) {
+    if (page->second.cached != nullptr) unsynced(file).punched_pages.insert(page->first);
+  }
 }
 
 void Journal::forget_direct_writes(const Name& file, std::uint64_t from, std::uint64_t to) {
@@ -328,6 +340,12 @@ std::uint8_t Journal::first_sectors(const Inode& file, std::uint64_t page) const
   if (!files_.contains(file.id())) return 0;
   const NewPages& pages = files_.at(file.id()).new_pages;
   return pages.contains(page) ? pages.at(page).sectors : 0;
+}
+
+bool Journal::is_punched(const Inode& file, std::uint64_t page) const {
+  const auto& slot = file.pages().at(page);
+  return slot.cached == nullptr && slot.dirty == UINT8_MAX && files_.contains(file.id()) &&
+         files_.at(file.id()).punched_pages.contains(page);
 }
 
 }  // namespace plumbline::sim

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -67,8 +68,7 @@ class Journal {
            std::uint64_t size);
 
   void note_resize(const Name& file);
-  // For a change of [from, to) in the page cache.
-  void forget_direct_writes(const Name& file, std::uint64_t from, std::uint64_t to);
+  void note_punch(const DiskState& disk, const Name& file, std::uint64_t from, std::uint64_t to);
 
   // These two are called after the change has reached the Inode. REQUIRES: from < to.
   void finish_write(const Name& file, std::uint64_t from, std::uint64_t to, WriteMode mode);
@@ -106,6 +106,8 @@ class Journal {
   std::vector<std::uint64_t> possible_sizes(const Inode& file, std::uint64_t last) const;
   // A bit for each sector of the unsynced write that has given this page its block; otherwise 0.
   std::uint8_t first_sectors(const Inode& file, std::uint64_t page) const;
+  // Whether the last unsynced change of this page has freed its whole block.
+  bool is_punched(const Inode& file, std::uint64_t page) const;
   void forget_files() { files_.clear(); }
 
   FileSystemRules rules;
@@ -134,10 +136,12 @@ class Journal {
     std::map<std::uint64_t, std::uint64_t> sizes = {};
     NewPages new_pages = {};
     std::map<std::uint64_t, DirectPage> direct_pages = {};  // by number
+    std::set<std::uint64_t> punched_pages = {};             // since the size was last set
     std::optional<FailedSize> failed_size = {};
   };
 
   File& unsynced(const Name& file);
+  void forget_direct_writes(const Name& file, std::uint64_t from, std::uint64_t to);
   const Change* find_last_cut(const Inode& file) const;
   static void apply(const Change& change);
 

@@ -8,6 +8,9 @@
 namespace plumbline {
 namespace {
 
+// The destructor of the base is protected.
+struct Utf16Decoder : std::codecvt<char16_t, char8_t, std::mbstate_t> {};
+
 std::optional<std::string> utf16_as_utf8(BytesView bytes, bool is_little_endian) {
   const std::size_t high = is_little_endian ? 1 : 0;
   std::u16string units(bytes.size() / 2, u'\0');
@@ -17,9 +20,8 @@ std::optional<std::string> utf16_as_utf8(BytesView bytes, bool is_little_endian)
   std::mbstate_t state{};
   const char16_t* read = nullptr;
   char8_t* written = nullptr;
-  std::use_facet<std::codecvt<char16_t, char8_t, std::mbstate_t>>(std::locale::classic())
-      .out(state, units.data(), units.data() + units.size(), read, text.data(),
-           text.data() + text.size(), written);
+  Utf16Decoder().out(state, units.data(), units.data() + units.size(), read, text.data(),
+                     text.data() + text.size(), written);
   // UTF-32 would pass for UTF-16 with zeros.
   if ((read - units.data()) * 2 != std::ssize(bytes) || units.find(u'\0') != units.npos)
     return std::nullopt;

@@ -98,18 +98,6 @@ class Points(CrashCase):
         self.place.environment["BUG"] = ""
         self.assertEqual(self.tool("retest", run, "--jobs=1").returncode, 0)
 
-    def test_a_replay_looks_for_the_saved_call(self):
-        self.crash("small-log", *self.FEW, "--max-failures=1", bug="creates-in-place")
-        [run] = ("out/" + one["run"] for one in self.results if one.get("run"))
-        with (self.place.path / "server.sh").open("a", encoding="utf-8") as script:
-            print(f"start() {{ echo a >>other; {SERVE}; }}", file=script, flush=True)
-            moved = self.tool("replay", run)
-            print(f"start() {{ mkdir -p d; cd d; {SERVE}; }}", file=script, flush=True)
-            gone = self.tool("replay", run)
-        self.assertEqual((moved.returncode, gone.returncode), (1, 4), (moved, gone))
-        self.assertRegex(moved.stdout, r"number 1 of \$DATA/meta is now call")
-        self.assertRegex(gone.stdout, "no longer makes .*plumbline crash --server server.sh")
-
     def test_a_recovery_is_crashed_again(self):
         found = self.crash("small-log", *self.FEW, "--max-failures=1", bug="recovers-in-place")
         [(identity, sentence)] = found.items()
@@ -143,6 +131,18 @@ class Long(CrashCase):
                          "orders-by-wall-clock"}
     # A record has to cross the end of a page, and the mapped slots have to leave the first one.
     OPTIONS = {"small-log": ("--time=5",), "mapped": ("--time=15",)}
+
+    def test_a_replay_looks_for_the_saved_call(self):
+        self.crash("small-log", *Points.FEW, "--max-failures=1", bug="creates-in-place")
+        [run] = ("out/" + one["run"] for one in self.results if one.get("run"))
+        with (self.place.path / "server.sh").open("a", encoding="utf-8") as script:
+            print(f"start() {{ echo a >>other; {SERVE}; }}", file=script, flush=True)
+            moved = self.tool("replay", run)
+            print(f"start() {{ mkdir -p d; cd d; {SERVE}; }}", file=script, flush=True)
+            gone = self.tool("replay", run)
+        self.assertEqual((moved.returncode, gone.returncode), (1, 4), (moved, gone))
+        self.assertRegex(moved.stdout, r"number 1 of \$DATA/meta is now call")
+        self.assertRegex(gone.stdout, "no longer makes .*plumbline crash --server server.sh")
 
     def test_each_bug_of_crash_consistency_is_found(self):
         for engine, bugs in BUGS.items():

@@ -1,7 +1,7 @@
 plumbline_room(real_harness
-  DEPS real_asio scenarios_cluster scenarios_spec scenarios_client scenarios_workload scenarios_system scenarios_nemesis
-    scenarios_run scenarios_failures plumbline_checker nodes_json real_descriptors real_inputs real_records
-    scenarios_assertions)
+  DEPS real_asio scenarios_cluster scenarios_spec scenarios_client scenarios_workload
+    scenarios_system scenarios_nemesis scenarios_run scenarios_failures plumbline_checker nodes_json
+    real_descriptors real_inputs real_records scenarios_assertions)
 
 add_subdirectory(preload)
 set(script ${plumbline_SOURCE_DIR}/cmake/embed.cmake)

@@ -99,10 +99,10 @@ class TapReader {
       name += text.front();
     }
     std::string directive(after_any(text, "# ").substr(0, 4));
-    for (char& c : directive) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+    for (char& c : directive) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     name.erase(name.find_last_not_of(' ') + 1);
     if (name.starts_with('/')) name.erase(0, name.rfind('/') + 1);  // a whole file is one test
-    return {name.substr(0, kTapNameBytesMax), directive == "TODO" || directive == "SKIP"};
+    return {name.substr(0, kTapNameBytesMax), directive == "todo" || directive == "skip"};
   }
 
   // The block of YAML or the comments after a result. A line in that block is never a result.

@@ -1,5 +1,5 @@
-plumbline_room(scenarios_supervisor DEPS nodes_base real_descriptors real_images real_inputs real_records
-  sim_preemption sim_frames sim_symbols LIBS fmt::fmt)
+plumbline_room(scenarios_supervisor DEPS nodes_base real_descriptors real_images real_inputs
+  real_records sim_preemption sim_frames sim_symbols LIBS fmt::fmt)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   find_path(SECCOMP_INCLUDE seccomp.h)
 endif()

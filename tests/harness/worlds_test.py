@@ -82,8 +82,9 @@ class Worlds(unittest.TestCase):
         print(result["verdict"], result["property"], result["sentence"][:100], sep=" | ")
         self.assertRegex(f"{result['verdict']}: {result['sentence']}", "^" + run.verdict)
         if result["verdict"] == "pass":
-            self.assertEqual((result["status"], tuple(one["kind"] for one in result.get("gaps", ()))),
-                             (4 if run.gaps else 0, run.gaps), result["output"])
+            gaps = tuple(one["kind"] for one in result.get("gaps", ()))
+            self.assertEqual((result["status"], gaps), (4 if run.gaps else 0, run.gaps),
+                             result["output"])
         self.assertEqual(len(result["notes"]), len(run.cautions), result["notes"])
         for caution, pattern in zip(result["notes"], run.cautions):
             self.assertRegex(caution, pattern)

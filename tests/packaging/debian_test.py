@@ -55,7 +55,7 @@ class InNewDebian(installed.Case):
         sources = debian_sources(self.suite)
         for name, text in sources.items():
             (self.folder / name).write_text(text)
-        # The new system uses this machine's mirror, and so needs its settings for that, such as a proxy.
+        # It uses this machine's mirror, and so needs the settings for that, such as a proxy.
         settings = self.folder / "apt.conf"
         settings.write_text(self.call("apt-config", "dump", "Acquire::http", "Acquire::https",
                                       "Acquire::Check-Date", "Acquire::Check-Valid-Until").stdout)

@@ -201,7 +201,8 @@ class Merge(Case):
     def test_a_missing_or_unfinished_shard_is_named(self):
         self.shards(CORRECTED, code=0)
         told = self.call("merge", "s1", "s3", "--out", "all", code=3).stdout
-        self.assertRegex(told, r"too little was tested: shard 2/3 of the 60 seeds from 0x1 .* is missing")
+        self.assertRegex(told,
+                         r"too little was tested: shard 2/3 of the 60 seeds from 0x1 .* is missing")
         self.assertIn("is missing", self.read("all/suite.md"))
         whole = self.read("s2/campaigns.jsonl")
         self.write("s2/campaigns.jsonl", whole.splitlines(keepends=True)[0])

@@ -63,7 +63,7 @@ TEST(Tap, SubtestHasItsFileAndItsParents) {
         check (/src/helper.js:9:1)
         TestContext.<anonymous> (/src/a.test.js:4:7)
       ...
-    not ok 2 - later # TODO
+    not ok 2 - later # ToDo
     1..2
 not ok 1 - name
 not ok 2

@@ -318,7 +318,7 @@ std::vector<Sequence> known_sequences() {
       {.calls = after(4200, "fallocate a 0 4096 PUNCH_HOLE"), .impossible = "a 644 0:0 512:a 4200"},
       // But XFS writes the zeros of a truncation in place, before it commits the new size.
       {after(4096, "truncate a 50; fallocate a 0 4096 ZERO_RANGE KEEP_SIZE"),
-       "a 644 0:a 50:0 4096"},
+       "a 644 0:a 50:0 1536:a 3072:0 4096"},
       // After a failed sync, a write saves the rest of its page.
       {after(100, "write a 100 1000; fsync a FAIL; write a 1100 100; fsync a"),
        "a 644 0:a 100:b 1100:c 1200", true},

@@ -203,6 +203,8 @@ void CommandCluster::revise_verdict(RunResult& result) const {
   if (crashed_ ? last_->has_succeeded() : last_->has_exited_with_0()) {
     programs::replace_verdict(result, RunVerdict::kPass, "", "");
     result.gaps = command_->gaps();
+    // A pipe into tee hides the status of a test runner, but not its report.
+    if (!scenario().has_crash_points()) judge_failed_tests(*last_, *command_->work().disk, result);
     return tally_.add_doubts(result);
   }
   const bool is_judged = crashed_ && (last_->end || last_->stopped->kind == "hang");

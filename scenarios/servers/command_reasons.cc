@@ -93,7 +93,7 @@ std::vector<CommandReason> reasons_of(const HostCommands& commands, NodeId host,
                        programs::abort_message_in(output)});
   } else if (end.by_signal) {
     reasons.push_back({"signal " + std::to_string(end.code)});
-  } else if (reasons.empty()) {
+  } else if (reasons.empty() && end.code != 0) {
     reasons.push_back({programs::reason_of(end.code, output)});
   }
   return reasons;

@@ -26,7 +26,7 @@ void ask_for_reports(const std::string& log, const std::vector<std::string>& inh
                      harness::ChildOptions& program);
 
 // One for each failed test in those reports, or in the TAP of its log; otherwise its message.
-// A fatal signal is a further one.
+// A fatal signal is a further one. With the status 0, only failed tests are reasons.
 std::vector<CommandReason> reasons_of(const HostCommands& commands, NodeId host,
                                       const std::string& log, const harness::ProcessEnd& end);
 

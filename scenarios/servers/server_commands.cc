@@ -70,10 +70,11 @@ void ServerCluster::prepare_commands() {
                             const harness::ProcessEnd& end, const std::string& log,
                             const std::string& output) {
     const std::string host = command.host ? simulation().name(*command.host) : "the clients' host";
-    assertions::Assertion assertion{.id = id, .must_hit = false, .condition = end.code == 0};
-    if (assertion.condition) return void(tally_.count(host, assertion));
-    for (const CommandReason& reason :
-         reasons_of(*commands_, command.host.value_or(kScriptNode), log, end)) {
+    const std::vector<CommandReason> reasons =
+        reasons_of(*commands_, command.host.value_or(kScriptNode), log, end);
+    assertions::Assertion assertion{.id = id, .must_hit = false, .condition = reasons.empty()};
+    if (assertion.condition) tally_.count(host, assertion);
+    for (const CommandReason& reason : reasons) {
       assertion.reason = reason.words;
       assertion.details = end.text() + (reason.sentence.empty() ? output : "; " + reason.sentence);
       tally_.count(host, assertion);

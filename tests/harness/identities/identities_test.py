@@ -112,6 +112,14 @@ class Runners(Case):
         self.assertEqual({one.partition("/with:")[2] for one in failures},
                          {"Sum.Adds", "Name.Equal"})
 
+    def test_a_failed_test_counts_although_a_pipe_loses_the_status(self):
+        line = "(echo 1..1; echo %s 1 - adds; exit 1) | cat"
+        self.assert_only(self.run_line(line % "not ok"), TEST + "adds")
+        (identity,) = self.run_commands(singleton_driver_a=line % "not ok")
+        self.assertRegex(identity, "/with:adds$")
+        self.run_line(line % "ok", code=0)
+        self.run_commands(singleton_driver_a=line % "ok", code=0)
+
     def test_a_secret_in_a_report_is_masked(self):
         self.place.environment["TOKEN"] = "k7Qx2mVz9pLw"
         self.run_line('echo "<testsuite><testcase name=\'logs in with $TOKEN\'><failure>$TOKEN is '

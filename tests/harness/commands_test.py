@@ -188,7 +188,8 @@ class Failures(Commands):
                       self.sim(self.script(), scenario, code=VIOLATION))
 
     def test_mistakes_are_named_before_any_seed(self):
-        self.write(README="", first_a="echo no table; exit 1")
+        self.write(first_a="echo no table; exit 1")
+        (self.place.path / "t/README").touch()
         self.write("other", helper_b="")
         for folder, content, mode in [("mode", "#!/bin/sh\n", 0o644), ("bare", "true\n", 0o755),
                                       ("crlf", "#!/bin/sh\r\n", 0o755)]:

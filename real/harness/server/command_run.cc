@@ -296,6 +296,9 @@ std::vector<std::string> CommandRun::cautions() const {
         commands_[command].name +
         " was stuck after a fault, but a new start of it has ended; it may lack a timeout");
   }
+  if (is_over_ && has_commands() && std::ranges::any_of(world_.periods, is_outage) &&
+      std::ranges::none_of(started_, [this](const Started& one) { return has_met_fault(one); }))
+    all.emplace_back("no command ran during a fault; let the drivers run longer, or raise --rate");
   return all;
 }
 
@@ -321,10 +324,15 @@ std::vector<scenarios::Gap> CommandRun::gaps() const {
   const auto is_load = [](const TestCommand& one) {
     return one.kind != kFirst && one.kind != kEventually && one.kind != kFinally;
   };
-  if (std::ranges::any_of(commands_, is_load) && std::ranges::any_of(world_.periods, is_outage) &&
-      std::ranges::none_of(started_, [this](const Started& one) { return has_met_fault(one); })) {
+  const auto first_outage = std::ranges::find_if(world_.periods, is_outage);
+  const auto has_ended_before = [&](const Started& one) {
+    return operation_of(one).returned_at < first_outage->started.ns;
+  };
+  if (std::ranges::any_of(commands_, is_load) && first_outage != world_.periods.end() &&
+      std::ranges::all_of(started_, has_ended_before)) {
     all.push_back({scenarios::Gap::Kind::kLoad,
-                   "no command ran during a fault; let the drivers run longer, or raise --rate"});
+                   "no command ran during or after a fault; let the drivers run longer, or add a "
+                   "finally_ command"});
   }
   return all;
 }

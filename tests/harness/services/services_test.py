@@ -8,7 +8,7 @@ import sys
 import tempfile
 
 import support
-from harness.cores.inspected import PASSED, USAGE, VIOLATION, Case
+from harness.cores.inspected import INDETERMINATE, PASSED, USAGE, VIOLATION, Case
 from support.images import entry, folder, saved, symlink, tar
 
 BUSYBOX = pathlib.Path("/bin/busybox")
@@ -134,7 +134,8 @@ class Compose(WithImage):
         for labels, restarts in (({}, "; 0 restarts"), ({"plumbline.spared": "false"}, "kill")):
             self.project(a={"image": "own", "command": sh(SET_UP + STAYS)},
                          b={"command": sh(STAYS), "volumes": [mount], "labels": labels})
-            self.run_project("--faults=kill", "--time=3", "--rate=5")
+            self.run_project("--faults=kill", "--time=3", "--rate=5",
+                             code=PASSED if labels else INDETERMINATE)
             self.assertEqual(set(self.result()["functions"]), {"parallel_driver_a", "finally_b"})
             self.assertIn(restarts, self.result()["sentence"])
 

@@ -1,4 +1,4 @@
-"""A set-up that tests nothing, or hides a failure, never exits with 0, and its correct version does.
+"""A set-up that tests nothing, or hides a failure, never exits with 0. Its correct version does.
 
 untested_test.py PLUMBLINE [CLASS]"""
 
@@ -67,17 +67,20 @@ CRASH = [
     Row("a check whose status is dropped", crash(f"({ATOMIC}) | cat"), INDETERMINATE,
         "the check cannot fail", crash(ATOMIC)),
     Row("a check of the wrong file", crash("[ ! -e $DATA/State ] || [ -s $DATA/State ]"),
-        INDETERMINATE, "the check cannot fail", crash("[ ! -e $DATA/state ] || [ -s $DATA/state ]")),
+        INDETERMINATE, "the check cannot fail",
+        crash("[ ! -e $DATA/state ] || [ -s $DATA/state ]")),
     Row("a check of the order of two files that ignores one",
         crash("[ ! -e $DATA/b ] || [ -e $DATA ]", "cd $DATA; touch a; sync .; touch b"),
         INDETERMINATE, "the check cannot fail",
-        crash("[ ! -e $DATA/b ] || [ -e $DATA/a ]", "cd $DATA; touch a; sync .; touch b")),
+        crash("[ ! -e $DATA/b ] || [ -e $DATA/a ]", "cd $DATA; touch a; sync .; touch b"),
+        is_long=True),
     Row("a missing program of the check in a pipe", crash("no-such-tool $DATA | tee $TMPDIR/log"),
         USAGE, "(?s)one of its programs is missing.*no-such-tool", crash(DURABLE)),
     Row("a missing program of the work in a pipe", crash(ATOMIC, "no-such-tool | cat >$DATA/log"),
         USAGE, "(?s)one of its programs is missing.*no-such-tool", crash(ATOMIC)),
-    Row("a false assertion of the check", crash(f"{DURABLE} || {FALSE}", "echo 1 >$DATA/state; echo 1"),
-        VIOLATION, "failed assertion", crash(f"{DURABLE} || {FALSE}")),
+    Row("a false assertion of the check",
+        crash(f"{DURABLE} || {FALSE}", "echo 1 >$DATA/state; echo 1"), VIOLATION,
+        "failed assertion", crash(f"{DURABLE} || {FALSE}")),
     # No machine boots thousands of hosts in that time.
     Row("a budget that ends before each group has a checked point",
         crash(ATOMIC, f"{REPLACES}; for name in {NAMES}; do echo >$name; done", budget=2),
@@ -89,8 +92,8 @@ def run(line, *words):
     return Setup(sim("--run", line, *words))
 
 
-THREADS = "python3 -Sc 'import threading as t; [t.Thread(target=sum, args=[range(99999)]).start() " \
-          "for _ in range(3)]'"
+THREADS = ("python3 -Sc 'import threading as t; "
+           "[t.Thread(target=sum, args=[range(99999)]).start() for _ in range(3)]'")
 RUN = [
     Row("a missing test program in a pipe", run("./tests | cat"), USAGE,
         "(?s)one of its programs is missing.*tests", run("true | cat")),
@@ -133,7 +136,7 @@ BIN = [
         echo("--nodes=1", "--faults=disk-sync-error"), INDETERMINATE, "names disk-sync-error",
         echo("--nodes=1", "--faults=pause")),
     Row("a log that returns nothing", kafka("forgets.py"), INDETERMINATE, "unseen",
-        kafka(support.ROOT / "tests/programs/bin/nodes.py")),
+        kafka(support.ROOT / "tests/programs/bin/nodes.py"), is_long=True),
     Row("more named faults than the seeds draw", echo("--nodes=1", "--faults=pause,kill"),
         INDETERMINATE, "which has struck in no seed",
         echo("--nodes=1", "--faults=pause,kill", "--seeds=6"), is_long=True),
@@ -197,7 +200,8 @@ SERVER = [
     Row("a misspelt command", commands({**DRIVER, "finaly_b": "exit 1"}), USAGE,
         "finaly_b never runs", commands({**DRIVER, "finally_b": ""})),
     Row("a command in a deeper folder", commands({**DRIVER, "checks/finally_b": "exit 1"}), USAGE,
-        "t/checks never run", commands({**DRIVER, "helper_checks/finally_b": "exit 1"})),
+        "t/checks never run", commands({**DRIVER, "helper_checks/finally_b": "exit 1"}),
+        is_long=True),
     Row("fewer seeds than templates", commands(TEMPLATES), INDETERMINATE, "has run in no seed",
         commands(TEMPLATES, "--faults=none", "--time=2", "--seeds=2")),
     Row("fewer seeds than scenarios", in_scenarios(DRIVER, a=(), b=()), INDETERMINATE,
@@ -211,8 +215,9 @@ SERVER = [
                      a=["kill"]), INDETERMINATE, "finally_b has run in no seed",
         in_scenarios({"singleton_driver_a": "sleep 99", "eventually_b": ""}, more=ON_NODE,
                      a=["kill"])),
-    Row("a driver that ends before the faults", in_scenarios({"singleton_driver_a": ""}, a=["pause"]),
-        INDETERMINATE, "no command ran during a fault",
+    Row("a driver that ends before the faults",
+        in_scenarios({"singleton_driver_a": ""}, a=["pause"]), INDETERMINATE,
+        "no command ran during or after a fault",
         in_scenarios({"singleton_driver_a": "sleep 3"}, a=["pause"])),
 ]
 
@@ -295,8 +300,8 @@ class Short(Table):
 
     def test_a_loss_of_power_counts_for_what_a_service_wrote_at_its_start(self):
         setup = compose(CONFIGURES % "/srv" + STAYS, faults="power-loss")
-        told = self.launch(Setup(tuple(one.replace("--seeds=1", "--seeds=5") for one in setup.words),
-                                 setup.files), VIOLATION)
+        setup.words = tuple(one.replace("--seeds=1", "--seeds=5") for one in setup.words)
+        told = self.launch(setup, VIOLATION)
         self.assertNotRegex(told, r"had an effect|INDETERMINATE|\$DATA")
 
 

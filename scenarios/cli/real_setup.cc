@@ -16,7 +16,6 @@
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/explore/futures.h"
-#include "scenarios/programs/settle.h"
 #include "scenarios/run/checkout.h"
 
 namespace plumbline::cli {
@@ -97,8 +96,11 @@ std::optional<scenarios::RunFile> RealSetup::adopt_simulated_run(const std::stri
         fs::exists(script, unknown) ? script.string() : program.command.front();
   if (level.empty() && !program.levels.empty()) level = program.levels.front();
   may_lose_writes = may_lose_writes || program.server->may_lose_writes;
-  if (const Status complete = programs::check_secrets(program, run); !complete)
-    print_note("note: %s\n", complete.error().detail.c_str());
+  for (const std::string& one : program.server->variables) {
+    if (!real::with_values_of_shell({one}).empty()) continue;
+    print_note("note: the run has not saved the value of %s, and your shell lacks it\n",
+               reports::plain(one.substr(0, one.find('='))).c_str());
+  }
   for (const std::string& one : real::with_values_of_shell(program.server->variables))
     ::setenv(one.substr(0, one.find('=')).c_str(), one.substr(one.find('=') + 1).c_str(), 0);
   scenario.program.reset();

@@ -28,7 +28,8 @@ class Faults(Case):
         (self.place.path / "probe.sh").write_text(PROBE, "ascii")
         (self.place.path / "probe.py").write_text(PROBE_HEAD + program, "ascii")
         reads = workload("register", 1, read_ppm=1_000_000, cas_ppm=0)
-        self.real("--server=probe.sh", write_scenario(
+        # It stores nothing, but its file for `ready` lies outside of the disk.
+        self.real("--server=probe.sh", "--may-lose-writes", write_scenario(
             self.place, seconds, faults, cluster={"nodes": nodes}, workloads=[reads]), code=code)
         return self.read("nodes/n1.log")
 

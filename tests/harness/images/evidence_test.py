@@ -74,9 +74,13 @@ class Evidence(Case):
     def test_stacks_and_cores_have_the_code_of_each_image(self):
         for name in ("first", "second"):
             self.crashing_image(name)
-        self.write("server.sh", 'NODE_NAMES="a b" IMAGE_a=first IMAGE_b=second\n'
-                   "start_a() { server || :; exec sleep 1000; }\n"
-                   "start_b() { sleep 1; exec server; }\nready() { false; }")
+        script = ('NODE_NAMES="a b" IMAGE_a=first IMAGE_b=second START_WITHIN=2\n'
+                  "start_a() { sleep 1.5; exec server; }\n"
+                  "start_b() { sleep %s; exec server; }\nready() { false; }")
+        self.write("server.sh", script % 1.5)
+        self.assertRegex(self.sim("--server=server.sh", "--faults=none", code=USAGE),
+                         r"(?s)first \(own\.c:1.*second \(own\.c:1")
+        self.write("server.sh", script % 0)
         told = self.sim("--server=server.sh", "--faults=none", code=USAGE)
         self.assertRegex(told, r"second .*own\.c:1")
         asked = re.search(r"for its core file, run: \S*plumbline (.* --core b)", told)[1]

@@ -74,6 +74,7 @@ void Incoming::greeted(BytesView bytes) {
     if (!options.takes_streams || !options.takes_streams()) return end();
   } else if (accepted) {
     from_ = hello->from;
+    old_release_ = find_old_release(*hello, options.kind);
     if (options.greeted) options.greeted(from_, hello->store != 0);
     core_.heard_of(from_, shared_from_this());
   } else if (hello->from != options.self || hello->to == options.self) {
@@ -114,13 +115,19 @@ void Incoming::arrived(std::size_t bytes) {
   frames_.committed(bytes);
   while (!closed_) {
     switch (frames_.next()) {
-      case FrameReader::Next::kFrame: core_.deliver(from_, frames_.frame()); break;
+      case FrameReader::Next::kFrame: deliver(frames_.frame()); break;
       case FrameReader::Next::kNeedsMore: return read();
       case FrameReader::Next::kMalformed:
         core_.trace().emit(kMalformedFrame, from_.value);
         return end();
     }
   }
+}
+
+// The connection of an old release stays open, because that node would dial again at once.
+void Incoming::deliver(BytesView frame) {
+  if (!old_release_) return core_.deliver(from_, frame);
+  core_.tell_refusal("refuses node " + std::to_string(from_.value) + ": it is " + *old_release_);
 }
 
 // Without a reason the peer has only closed the connection.

@@ -3,6 +3,7 @@
 #include <array>
 #include <boost/asio/steady_timer.hpp>
 #include <memory>
+#include <optional>
 
 #include "real/asio/endpoints.h"
 #include "real/asio/peer_socket.h"
@@ -29,6 +30,7 @@ class Incoming : public std::enable_shared_from_this<Incoming> {
   void hand_over();
   void read();
   void arrived(std::size_t bytes);
+  void deliver(BytesView frame);
   void fail(const std::string& reason);
   void end();
 
@@ -38,6 +40,7 @@ class Incoming : public std::enable_shared_from_this<Incoming> {
   boost::asio::steady_timer limit_;
   std::array<char, kHelloBytes> hello_bytes_{};
   NodeId from_;
+  std::optional<std::string> old_release_;  // see find_old_release()
   FrameReader frames_;
   bool closed_ = false;
 };

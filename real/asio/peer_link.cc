@@ -133,8 +133,13 @@ void PeerLink::answered(const Socket& socket, BytesView bytes) {
   // In a search for a double, a node of another store is none, although it has the number.
   if (peer_ == options_.self && options_.store && !is_of_store(*hello, options_.store()))
     return lost();
-  trace_.emit(kConnected, peer_.value, hello->incarnation.value);
+  // The store of an old release must keep an empty node from bootstrapping, as any other does.
   if (options_.greeted) options_.greeted(peer_, hello->store != 0);
+  if (find_old_release(*hello, options_.kind)) {
+    tell_wrong_peer(describe_wrong_peer(*hello));
+    return lost();
+  }
+  trace_.emit(kConnected, peer_.value, hello->incarnation.value);
   state_ = State::kConnected;
   failures_ = 0;
   is_missed_ = false;
@@ -162,6 +167,8 @@ std::string PeerLink::describe_wrong_peer(const Hello& hello) const {
     return there + "a node of cluster " + std::to_string(hello.cluster) + ", not of " +
            std::to_string(options_.cluster) + "; correct the cluster id or the address";
   }
+  if (const auto old = find_old_release(hello, options_.kind); old && hello.from == peer_)
+    return there + *old;
   return there + "node " + std::to_string(hello.from.value) +
          "; correct the address here or the number of that node";
 }

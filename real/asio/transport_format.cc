@@ -82,6 +82,13 @@ std::optional<std::string> find_other_kind(const Hello& hello, std::string_view 
          "; correct the command or the addresses of one of them";
 }
 
+std::optional<std::string> find_old_release(const Hello& hello, std::string_view own_kind) {
+  const bool is_store = std::ranges::find(kKindsInHello, own_kind) != kKindsInHello.end();
+  if (!is_store || !hello.kind.empty() || hello.from == hello.to) return std::nullopt;
+  return "a node of a release before 0.6.0; stop all nodes and upgrade them together, or first "
+         "upgrade one at a time to 0.6.0";
+}
+
 void append_frame(Bytes& out, BytesView payload) {
   PLUMB_ASSERT(payload.size() <= kFrameBytesMax,
                "message of " + std::to_string(payload.size()) + " bytes");

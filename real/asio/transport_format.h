@@ -21,10 +21,10 @@ namespace plumbline::real {
 // that a run of zeros is no frame.
 //
 // If the highest bit of `incarnation` is set, the sender has a store, and the other bits are the
-// lowest ones of its identity. Releases up to 0.3.0 only trace this field.
+// lowest ones of its identity.
 //
-// Those other bits matter only between two nodes of one number. In any other hello of `plumbd`,
-// they name the sender's kind of store. Releases up to 0.5.0 neither send nor check that.
+// Those other bits matter only between two nodes of one number. In any other hello of a store's
+// node, they name its kind of store. Releases before 0.6.0 name none, and are refused for that.
 //
 // With kStreamMagic in both hellos no frames follow: the node that answers serves the rest of the
 // connection as that of a client. With TLS between nodes, all of this is inside of it.
@@ -53,6 +53,9 @@ bool is_of_store(const Hello& hello, std::uint64_t store);
 
 // The rest of a sentence that begins with "is", if the sender has another kind of store.
 std::optional<std::string> find_other_kind(const Hello& hello, std::string_view own);
+// The same if the sender's release is too old to run in one cluster with this one. `plumbd init`
+// of a hash ring names no kind either, but it neither listens nor sends frames.
+std::optional<std::string> find_old_release(const Hello& hello, std::string_view own_kind);
 
 void append_frame(Bytes& out, BytesView payload);
 

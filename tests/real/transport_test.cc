@@ -218,6 +218,70 @@ TEST_F(RealTransport, WrongAddressInTheBookIsNotMistakenForThePeer) {
   EXPECT_FALSE(one_->connected(NodeId(3)));
 }
 
+class RealTransportOfStore : public RealTransport {
+ protected:
+  std::unique_ptr<AsioWorld> node_of_store(std::uint32_t id, std::string kind = "map") {
+    return open(
+        {.self = NodeId(id),
+         .listen = loopback(),
+         .notice = [this](const Notice& notice) { notices_.push_back(notice.text); },
+         .greeted = [this](NodeId peer, bool has_store) { with_store_[peer] = has_store; },
+         .kind = std::move(kind)});
+  }
+  std::ptrdiff_t count_notices(const std::string& text) const {
+    return std::ranges::count(notices_, text);
+  }
+
+  std::vector<std::string> notices_;
+  std::map<NodeId, bool> with_store_;
+};
+
+// The hello of `old` names no kind of store, like that of each release before 0.6.0.
+TEST_F(RealTransportOfStore, AnOldReleaseIsRefusedWithTheStepToTake) {
+  const std::string step =
+      "a node of a release before 0.6.0; stop all nodes and upgrade them together, or first "
+      "upgrade one at a time to 0.6.0";
+  const auto own = node_of_store(3);
+  const auto old = open({.self = NodeId(4), .listen = loopback(), .store = [] { return 7; }});
+  Received received;
+  record(*own, received);
+  own->set_peer(NodeId(4), old->transport_address());
+  const std::string unreachable =
+      "cannot reach node 4: at " + text_of(old->transport_address()) + " is " + step;
+  ASSERT_TRUE(eventually([&] { return count_notices(unreachable) != 0; }));
+  EXPECT_TRUE(with_store_[NodeId(4)]);
+
+  old->set_peer(NodeId(3), own->transport_address());
+  await_connected(*old, 3);
+  send(*old, 3, "first");
+  send(*old, 3, "second");
+  const std::string refusal = "refuses node 4: it is " + step;
+  ASSERT_TRUE(eventually([&] { return count_notices(refusal) != 0; }));
+  EXPECT_EQ(notices_, (std::vector{unreachable, refusal}));
+  EXPECT_EQ(received, Received());
+  EXPECT_FALSE(own->connected(NodeId(4)));
+}
+
+TEST_F(RealTransportOfStore, ANodeThatNamesTheSameKindIsAccepted) {
+  const auto own = node_of_store(3);
+  const auto peer = node_of_store(4);
+  Received received;
+  record(*own, received);
+  introduce(*own, 3, *peer, 4);
+  await_connected(*own, 4);
+  await_connected(*peer, 3);
+  send(*peer, 3, "hello");
+  EXPECT_TRUE(eventually([&] { return received == Received{{4, "hello"}}; }));
+}
+
+// `plumbd init` of a hash ring calls like this.
+TEST_F(RealTransportOfStore, ACallerThatOnlyGreetsCausesNoWarning) {
+  const auto own = node_of_store(3, "ring");
+  one_->set_peer(NodeId(3), own->transport_address());
+  await_connected(*one_, 3);
+  EXPECT_EQ(notices_, std::vector<std::string>());
+}
+
 // Were they kept, they would take the descriptors that the node's files need.
 TEST_F(RealTransport, WhoeverSaysNothingMakesRoomForOthers) {
   const auto rude = node(99);

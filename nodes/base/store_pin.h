@@ -27,7 +27,7 @@ class StorePin {
   // A server with another identity must refuse the request. Zero: any store may answer.
   std::uint64_t required_at(Named server) const { return has_served_ || !server ? store_ : 0; }
 
-  // Returns whether the answer counts. Servers up to 0.3.0 name no store.
+  // Returns whether the answer counts. `store` is zero if the server names none.
   bool receive(Named server, std::uint64_t store, bool is_on_purpose) {
     if (server && !has_served_ && store != 0) store_ = store;
     if (store == 0 || store_ == 0) return true;

@@ -17,7 +17,7 @@ namespace {
 // The stacks limit how many longer requests are under way, and so the memory of their copies.
 constexpr std::size_t kSmallRequestBytes = 4096;
 
-forward::Options forwarding_of(replica::Group& group, const WriteResponses& responses) {
+forward::Options forwarding_of(replica::Group& group) {
   return {// As in etcd, but never less than with its default election timeout.
           .time_max = seconds(5) + std::max(seconds(1), group.options().raft.election_timeout) * 2,
           .empty_read = encode({Method::kMapRead, {}}),
@@ -29,15 +29,13 @@ forward::Options forwarding_of(replica::Group& group, const WriteResponses& resp
           .is_member =
               [&group](const http2::Metadata& sent) {
                 return are_member_credentials(machine_of(group).accounts(), sent);
-              },
-          .complete = [responses](Yield& yield, std::vector<replica::Reply>& replies,
-                                  Instant) { responses.fill_for_first_protocol(yield, replies); }};
+              }};
 }
 
 }  // namespace
 
 Executor::Executor(World& world, replica::Group& group, http2::Server& server, RequestLimits limits)
-    : forward::Executor(world, group, server, forwarding_of(group, {world, group, limits})),
+    : forward::Executor(world, group, server, forwarding_of(group)),
       member_(group),
       limits_(limits),
       responses_(world, group, limits),

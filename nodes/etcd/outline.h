@@ -61,7 +61,7 @@ struct FillLimits {
   std::uint64_t response_bytes = 0;
   std::uint64_t memory_bytes = 0;  // for the response and for sorting
 };
-// The whole response, for members with protocol 1. Refusals: as those of plan(). They decide what
+// The whole response, for commands of protocol 1. Refusals: as those of plan(). They decide what
 // sessions keep, so all releases must have the same ones.
 mvcc::Answer<Bytes> fill_outline(const mvcc::Backend& backend, std::int64_t compacted,
                                  BytesView outline, FillLimits limits);

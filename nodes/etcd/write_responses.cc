@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <string>
-#include <utility>
-#include <variant>
 
 #include "nodes/base/why.h"
 #include "nodes/etcd/auth/origin.h"
@@ -58,28 +56,6 @@ http2::GrpcStatus WriteResponses::check(Yield& yield, const Request& request) co
   }
   refusal.message += "; nothing was changed. Split the write";
   return refusal;
-}
-
-void WriteResponses::fill_for_first_protocol(Yield& yield,
-                                             std::vector<replica::Reply>& replies) const {
-  if (group_.protocol() > raft::kFirstProtocol) return;
-  std::uint64_t left = bytes_max();
-  for (replica::Reply& reply : replies) {
-    if (!is_outline(reply.answer)) continue;
-    mvcc::Answer<Bytes> response;
-    const Status shown = show_on_worker(
-        yield, world_, machine_of(group_),
-        [&](const mvcc::Store& store, const mvcc::Backend& backend) {
-          response = fill_outline(backend, store.compacted(), *reply.answer.value, {left, left});
-        });
-    if (!shown) group_.report_damage(shown.error());
-    if (auto* const whole = std::get_if<Bytes>(&response); shown && whole != nullptr) {
-      left -= whole->size();
-      reply.answer.value = std::move(*whole);
-    } else {
-      reply = {.how = replica::Ended::kUnknown};
-    }
-  }
 }
 
 }  // namespace plumbline::etcd

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <vector>
 
 #include "nodes/etcd/members/member_options.h"
 #include "nodes/etcd/state/machine.h"
@@ -21,9 +20,6 @@ class WriteResponses {
   // Refuses a write whose response would fit no message, or whose kept values would need too much
   // memory, in this member's present state.
   http2::GrpcStatus check(Yield& yield, const Request& request) const;
-
-  // For the replies to a member that may not know outlines. Together they have the limit of one.
-  void fill_for_first_protocol(Yield& yield, std::vector<replica::Reply>& replies) const;
 
  private:
   std::uint64_t bytes_max() const;

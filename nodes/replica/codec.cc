@@ -268,9 +268,7 @@ std::optional<PeerMessage> decode_peer(BytesView bytes) {
   if (message) message->disk_full = in.disk_full();
   if (message) message->log_waits = in.log_waits();
   if (message && in.has_room()) message->room = {in.room(), LogIndex(in.room_after())};
-  if (message && in.has_group_identity()) {
-    message->identity = raft::GroupIdentity(in.group_identity());
-  }
+  if (message) message->identity = raft::GroupIdentity(in.group_identity());
   return message;
 }
 

@@ -27,9 +27,8 @@ struct GroupMessage {
 struct PeerMessage {
   GroupId group;
   std::variant<raft::Message, SnapshotChunk, SnapshotAck> message;
-  // Of the sender's group; zero: the sender does not know it yet. Nothing: release 496d5ff sent
-  // this.
-  std::optional<raft::GroupIdentity> identity = {};
+  // Of the sender's group; zero: the sender does not know it yet.
+  raft::GroupIdentity identity = {};
   // With an offer to sleep: the start of the node that has made it (neighbours.h).
   std::uint64_t life = 0;
   bool disk_full = false;             // with a Raft message: that of the sender

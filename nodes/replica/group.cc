@@ -100,9 +100,9 @@ bool Group::receive(NodeId from, PeerMessage&& got) {
     return true;
   }
   if (!is_from(from, sender)) return false;
-  if (kinship == Kinship::kTeaches) learn_identity(*got.identity);
+  if (kinship == Kinship::kTeaches) learn_identity(got.identity);
   contacts_.heard_at[sender] = world_.clock.now();
-  if (got.identity && !*got.identity) identity_.unaware[sender] = leading_;
+  if (!got.identity) identity_.unaware[sender] = leading_;
   if (auto* const message = std::get_if<raft::Message>(&got.message)) {
     log_.note_peer(from, got.disk_full);
     log_.note_peers_log(from, got.log_waits);

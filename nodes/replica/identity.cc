@@ -43,7 +43,7 @@ std::uint32_t checksum_of(const raft::Entry& first) { return crc32c(first.payloa
 
 void Group::refuse(NodeId from, ReplicaId sender, const PeerMessage& message, Kinship kinship) {
   if (kinship == Kinship::kOther) {
-    refuse_other_group(from, *message.identity);
+    refuse_other_group(from, message.identity);
   } else {
     world_.trace.emit(kUnprovenLeader, sender.value);
   }

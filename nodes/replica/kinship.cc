@@ -44,8 +44,7 @@ raft::GroupIdentity final_identity(raft::GroupIdentity provisional, std::uint64_
 bool is_final(raft::GroupIdentity identity) { return (identity.value & kDrawnBits) != 0; }
 
 Kinship judge(const raft::Raft& receiver, raft::GroupIdentity own, const PeerMessage& message) {
-  if (!message.identity) return Kinship::kSame;
-  raft::GroupIdentity senders = *message.identity;
+  raft::GroupIdentity senders = message.identity;
   // Between members from the same backup, a provisional identity counts as an unknown one.
   if ((own.value & ~kDrawnBits) == (senders.value & ~kDrawnBits)) {
     if (!is_final(own)) own = {};

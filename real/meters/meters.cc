@@ -19,7 +19,7 @@ namespace {
 const auto kProcessStart = std::chrono::system_clock::now().time_since_epoch();
 const auto kSteadyStart = std::chrono::steady_clock::now();
 
-// No message of Protobuf begins with it, so a node of an earlier release ignores news.
+// No message of Protobuf begins with it.
 constexpr char kNewsMark = '\1';
 
 std::atomic<std::uint64_t> dropped_log_lines = 0;

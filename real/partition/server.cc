@@ -19,12 +19,11 @@
 namespace plumbline::partition {
 namespace {
 
-// Calls other nodes through their peer ports, as soon as all of them take calls there.
+// Calls other nodes through their peer ports.
 class PeerRoutes final : public NodeStreams {
  public:
-  PeerRoutes(Streams& inner, std::function<bool()> all_take_calls,
-             std::function<void(const Address&)> listens)
-      : inner_(inner), all_take_calls_(std::move(all_take_calls)), listens_(std::move(listens)) {}
+  PeerRoutes(Streams& inner, std::function<void(const Address&)> listens)
+      : inner_(inner), listens_(std::move(listens)) {}
 
   Result<std::unique_ptr<Listener>> listen(const Address& address) override {
     listens_(address);
@@ -34,12 +33,11 @@ class PeerRoutes final : public NodeStreams {
     return inner_.connect(yield, address);
   }
   std::optional<Address> route_to(NodeId node) const override {
-    return all_take_calls_() ? std::optional(real::route_through_peer_port(node)) : std::nullopt;
+    return real::route_through_peer_port(node);
   }
 
  private:
   Streams& inner_;
-  std::function<bool()> all_take_calls_;
   std::function<void(const Address&)> listens_;
 };
 
@@ -151,14 +149,11 @@ class EmbeddedHost final : public startup::Host {
   }
 
   Result<replica::Replica*> make_node(World& world, replica::ReplicaOptions options) override {
-    // All addresses are known without introductions, which servers of 0.3.0 do not send.
+    // The options list all addresses, so the node need not wait for introductions.
     options.nodes = listed_.nodes;
-    PeerRoutes& routes = routes_.emplace(
-        world.streams,
-        [this] { return node_->group(listed_.group)->protocol() > raft::kFirstProtocol; },
-        [this](const Address& address) {
-          if (address == listed_.client_address) member_.begin(address, /*has_tls=*/false);
-        });
+    PeerRoutes& routes = routes_.emplace(world.streams, [this](const Address& address) {
+      if (address == listed_.client_address) member_.begin(address, /*has_tls=*/false);
+    });
     real::Meters& meters =
         meters_.emplace(routed_.emplace(with_streams(world, routes)), options_.data);
     auto node = std::make_unique<Node>(meters.world(), std::move(options), options_.store);

@@ -26,7 +26,6 @@
 #include "real/process/stores/table.h"
 #include "real/process/supervisor.h"
 #include "real/process/tls_exposure.h"
-#include "real/process/tls_routes.h"
 #include "real/process/trace_log.h"
 #include "real/tls/node_tls.h"
 
@@ -95,7 +94,6 @@ class ReplicaProcess final : public JoiningHost {
   std::unique_ptr<Driver> driver_;
   std::optional<startup::LinksOf<real::AsioWorld>> links_;
   startup::Member member_;
-  std::unique_ptr<TlsRoutes> routes_;
   std::optional<World> node_world_;
   std::optional<real::Meters> meters_;
   std::unique_ptr<real::AsioWorld> world_;
@@ -226,8 +224,7 @@ Result<replica::Replica*> ReplicaProcess::make_node(World& world, replica::Repli
     return done.error();
   streams_ = std::make_unique<NotingStreams>(
       world.streams, [this](const Result<Address>& where) { listening(where); });
-  routes_ = std::make_unique<TlsRoutes>(*streams_, member_.introductions(), settings_.tls);
-  node_world_.emplace(with_streams(world, *routes_));
+  node_world_.emplace(with_streams(world, *streams_));
   options.clients_max = std::min(options.clients_max, descriptors_for_clients());
   options.notice = [this](const Notice& notice) { notify(notice); };
   meters_.emplace(*node_world_, settings_.data);

@@ -23,10 +23,6 @@ Result<> wait_for_first_copy(sdk::Connection& connection) {
 
 }  // namespace
 
-// Earlier releases of the library export this symbol.
-DistributedMemory::DistributedMemory(const std::string& name, const Options& options)
-    : DistributedMemory(name, options, Tls()) {}
-
 DistributedMemory::DistributedMemory(const std::string& name, const Options& options,
                                      const Tls& tls)
     : handle_(std::make_unique<sdk::Handle>(sdk::read_settings(name, options, tls))) {}

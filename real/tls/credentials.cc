@@ -19,7 +19,7 @@
 namespace plumbline::tls {
 namespace {
 
-// What a node that joins offers by ALPN. Proxies and releases up to 0.4.0 choose the second name.
+// What a node that joins offers by ALPN. Proxies choose the second name.
 constexpr std::string_view kOfferOfNodes = "\x0eplumbline-node\x08http/1.1";
 constexpr std::string_view kProtocolOfNodes = kOfferOfNodes.substr(1, kOfferOfNodes[0]);
 

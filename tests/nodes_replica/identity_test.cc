@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "network/wire/messages.pb.h"
 #include "nodes/base/hex.h"
 #include "sim/disk_state.h"
 #include "tests/nodes_replica/cluster.h"
@@ -91,72 +90,6 @@ TEST(GroupIdentity, GroupsDiffer) {
   one.elect();
   two.elect();
   EXPECT_NE(identity(one), identity(two));
-}
-
-// Release 0.1.0 knows no identities in messages.
-class OldTransport : public Transport {
- public:
-  explicit OldTransport(Transport& transport) : transport_(transport) {}
-  void send(NodeId to, MessageLabel label, Bytes payload) override {
-    transport_.send(to, label, without_identity(payload));
-  }
-  void set_receiver(Receiver receiver) override {
-    transport_.set_receiver(
-        [receiver = std::move(receiver)](NodeId from, BytesView payload) mutable {
-          receiver(from, without_identity(payload));
-        });
-  }
-
- private:
-  static Bytes without_identity(BytesView payload) {
-    wire::PeerMessage message;
-    EXPECT_TRUE(message.ParseFromArray(payload.data(), static_cast<int>(payload.size())));
-    message.clear_group_identity();
-    return message.SerializeAsString();
-  }
-
-  Transport& transport_;
-};
-
-struct OldWorld {
-  explicit OldWorld(World& world)
-      : transport(world.transport), world{world.self,  world.incarnation, world.clock,
-                                          world.tasks, transport,         world.streams,
-                                          world.disk,  world.random,      world.workers,
-                                          world.trace} {}
-  OldTransport transport;
-  World world;
-};
-
-class OldReplica : private OldWorld, public Replica {
- public:
-  OldReplica(World& world, std::vector<ReplicaOptions> groups)
-      : OldWorld(world), Replica(OldWorld::world, std::move(groups)) {}
-};
-
-TEST(GroupIdentity, NodesOfTwoReleasesWorkTogetherDuringAnUpgrade) {
-  std::uint32_t upgraded = 1;
-  Notices notices;
-  Cluster cluster(
-      {.tune = notices.tune(), .make = [&](World& world, std::vector<ReplicaOptions> groups) {
-         return world.self.value <= upgraded
-                    ? std::make_unique<Replica>(world, std::move(groups))
-                    : std::make_unique<OldReplica>(world, std::move(groups));
-       }});
-  cluster.elect();
-  for (; upgraded <= 3; ++upgraded) {
-    const std::string prefix = std::to_string(upgraded) + "-";
-    // Each node is restarted, the next one as a node of today.
-    for (const NodeId down : cluster.nodes) {
-      cluster.simulation.kill(down);
-      put(cluster, prefix + std::to_string(down.value) + "-", 5);
-      cluster.simulation.start(down);
-      ASSERT_TRUE(cluster.settle());
-      EXPECT_EQ(count_of(cluster, prefix + std::to_string(down.value) + "-", 5), 5);
-    }
-  }
-  EXPECT_TRUE(identity(cluster));
-  for (const auto& [node, told] : notices.of) EXPECT_TRUE(told.empty()) << told.front();
 }
 
 // The entry that has it is long gone then, from the log and from those of joiners.

@@ -55,16 +55,11 @@ raft::Raft leader(LogIndex base) {
   return core;
 }
 
-PeerMessage message(MessageKind kind, std::optional<GroupIdentity> identity, Term term = kTerm) {
+PeerMessage message(MessageKind kind, GroupIdentity identity, Term term = kTerm) {
   raft::Message sent;
   sent.kind = kind;
   sent.term = term;
   return {.group = GroupId(1), .message = sent, .identity = identity};
-}
-
-TEST(Kinship, AnOlderReleaseIsAccepted) {
-  EXPECT_EQ(judge(receiver(), kOwn, message(MessageKind::kAppend, std::nullopt)), Kinship::kSame);
-  EXPECT_EQ(judge(receiver(), kNone, message(MessageKind::kVote, std::nullopt)), Kinship::kSame);
 }
 
 TEST(Kinship, TwoIdentitiesDecide) {

@@ -55,8 +55,7 @@ membership::Outcome outcome_of_change(const replica::Reply& reply) {
 
 // The client may have lost its role while the change waited for a leader or for its turn.
 membership::Outcome check_caller(const replica::Group& group, const membership::Change& change) {
-  return outcome_with(change.has_origin() ? check_root(group, change.origin())
-                                          : http2::GrpcStatus());
+  return outcome_with(check_root(group, change.origin()));
 }
 
 raft::ChangeKind raft_kind_of(membership::Change::Kind kind) {

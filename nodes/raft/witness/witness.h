@@ -77,7 +77,7 @@ class Witness {
 
   Stamp stamp_for(NodeId to, const Local& local);
   Verdict receive(NodeId from, const Stamp& stamp, const Local& local);
-  // The message comes from a release that knows only the first protocol.
+  // The sender has only the first protocol, as a node before its upgrade in a simulation.
   Verdict receive_unstamped(NodeId from);
   // The node gives up its state (giving_up.h). The caller must then store past(), and restart it.
   void give_up();

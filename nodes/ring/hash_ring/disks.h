@@ -14,7 +14,7 @@ namespace plumbline::hash_ring {
 
 using Disks = std::map<std::uint64_t, NodeId>;
 
-// Two entries of a view are no disks. Releases up to 0.3.0 pass them on like the others.
+// Two entries of a view are no disks.
 // This one stands for an earlier disk of which only the discovery's record knows.
 std::uint64_t unknown_disk_of(NodeId node);
 // A disk that is not its node's first adds this one before it counts in quorums.

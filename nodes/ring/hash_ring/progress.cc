@@ -51,7 +51,7 @@ bool Progress::is_step_done(const Layout& layout, const Report& own) const {
 
 bool Progress::all_support(const Record& record, std::uint32_t protocol) const {
   const std::set<NodeId> nodes = record.nodes();
-  // A node without a report may run an earlier release, which could not follow the new protocol.
+  // A node without a report may be unable to follow the new protocol.
   return std::all_of(nodes.begin(), nodes.end(), [&](NodeId node) {
     return node == self_ || (reports_.contains(node) && reports_.at(node).protocol >= protocol);
   });

@@ -411,8 +411,7 @@ void Executor::test_route(Yield& yield) {
     const bool is_new = !problem_;
     problem_ = because(why::kNodesMissing, "cannot forward requests to the leader, node ") +
                std::to_string(group_.leader_node().value) + ": " + reply.status.message +
-               (is_refused ? "; give all members the same credentials"
-                           : "; check its peer port, or its client address if it runs 0.2.0");
+               (is_refused ? "; give all members the same credentials" : "; check its peer port");
     if (is_new) group_.notice(*problem_);
   }
   if (problem_) group_.notice("reaches the leader again", Notice::Level::kInfo);
@@ -476,7 +475,6 @@ http2::GrpcStatus Executor::answer_member(Yield& yield, http2::ServerCall& call)
   if (batch->open > 0) batch->ended.wait_until(yield, world_.tasks, call.deadline());
   // The member answers its clients when it has applied the commands.
   if (is_meant) group_.send_commit_index(ReplicaId(commands.from()));
-  if (options_.complete) options_.complete(yield, batch->replies, call.deadline());
   Replies answer;
   for (replica::Reply& reply : batch->replies) to_wire(std::move(reply), *answer.add_replies());
   call.write(yield, answer.SerializeAsString());

@@ -27,7 +27,7 @@ struct Options {
   Duration time_max;
   // A read that the machine answers without work.
   Bytes empty_read;
-  // Where a member serves clients, in case its peer port takes no calls. None: it is not known.
+  // Where a member serves clients, for streams without a route to it. None: it is not known.
   std::function<std::optional<Address>(ReplicaId)> address_of;
   // The leader calls this at the moment at which it proposes a command, and logs the result. None:
   // the command is done without an entry, and its reply has no index. Absent: commands stay as they
@@ -37,8 +37,6 @@ struct Options {
   // them; refused commands end with kNotReady. Absent: the leader takes commands from all callers.
   std::function<http2::Metadata()> credentials;
   std::function<bool(const http2::Metadata&)> is_member;
-  // The leader may change its replies to another member before it sends them. May be absent.
-  std::function<void(Yield&, std::vector<replica::Reply>&, Instant deadline)> complete = {};
 };
 
 // The answer to a caller without the credentials of a member.

@@ -10,7 +10,7 @@ namespace {
 
 // The first byte of a PeerMessage with a client_address: field 4, with a length.
 constexpr char kTag = 4 << 3 | 2;
-// Before the address of a node with TLS. Releases without TLS ignore such an address.
+// Before the address of a node with TLS.
 constexpr BytesView kTlsScheme = "https://";
 // Further pings count as failed.
 constexpr int kUnansweredPingsMax = 4;
@@ -77,9 +77,8 @@ void Introductions::learn(NodeId from, BytesView payload) {
                             known_.at(from).for_nodes == text_of(listed->second) &&
                             known_.at(from).for_nodes != message.peer_address();
   if (address && !is_elsewhere && !group_->is_other_store(store.value))
-    known_[from] = {*address, has_tls, !message.has_stamp(), message.peer_address(), store};
-  // A node of 0.2.0 answers no ping, so its introductions count as answers.
-  if (message.has_pong() || !message.has_stamp()) unanswered_.erase(from);
+    known_[from] = {*address, has_tls, message.peer_address(), store};
+  if (message.has_pong()) unanswered_.erase(from);
   if (message.has_pong() && count_ping_ && message.pong() >= 0)
     count_ping_(from, world_.clock.now() - Instant{message.pong()});
   if (!message.has_ping() || !known_.contains(world_.self)) return;
@@ -107,7 +106,7 @@ void Introductions::send_to(NodeId peer) {
 void Introductions::send_own(NodeId peer, wire::PeerMessage message) {
   const Known& own = known_.at(world_.self);
   message.set_client_address(Bytes(own.has_tls ? kTlsScheme : "") + text_of(own.address));
-  message.mutable_stamp();  // its presence distinguishes this node from one of 0.2.0
+  message.mutable_stamp();  // without it, 0.6.0 would avoid this node's peer port
   const PeerFinder::Announcement announced = finder_.own();
   message.set_replica(announced.replica.value);
   message.set_group_identity(announced.identity.value);
@@ -133,16 +132,6 @@ std::map<NodeId, replica::NodeAddresses> Introductions::nodes() {
     all[node].for_clients = text_of(for_clients);
   }
   return all;
-}
-
-bool Introductions::is_of_earlier_release(NodeId node) const {
-  const auto found = known_.find(node);
-  return found != known_.end() && found->second.is_of_earlier_release;
-}
-
-std::optional<bool> Introductions::has_tls(NodeId node) const {
-  const auto found = known_.find(node);
-  return found == known_.end() ? std::nullopt : std::optional(found->second.has_tls);
 }
 
 }  // namespace plumbline::startup

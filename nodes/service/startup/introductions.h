@@ -37,16 +37,10 @@ class Introductions : public Transport {
   // When the node listens for clients at `address`.
   void begin(const Address& address, bool has_tls, CountPing count_ping = {});
 
-  // Nothing when the node has not sent it yet.
-  std::optional<bool> has_tls(NodeId node) const;
-  // The node is known to run 0.2.0.
-  bool is_of_earlier_release(NodeId node) const;
-
  private:
   struct Known {
     Address address;
     bool has_tls = false;
-    bool is_of_earlier_release = false;
     std::string for_nodes = {};
     raft::GroupIdentity store = {};
   };

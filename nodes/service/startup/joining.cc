@@ -251,7 +251,7 @@ class GroupJoin {
     address_ = server.address;
     if (leader_.protocol() < 2)
       return try_again(
-          "a member is older than 0.3.0, or has never run; upgrade, start or remove that member");
+          "a member has not run since the store was created or upgraded; start or remove it");
     const Result<Address> peer = parse_address(addresses_of(leader_.node()).for_nodes());
     if (!peer || is_loopback_host(own_.host)) return {};
     if (is_any_host(peer->host)) {

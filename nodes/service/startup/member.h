@@ -90,7 +90,6 @@ class Member {
 
   // From Host::make_node() on.
   PeerFinder& finder() { return *finder_; }
-  const Introductions& introductions() const { return *introductions_; }
 
  private:
   Result<wire::OriginFile> prepare(const Host::Ports& ports);

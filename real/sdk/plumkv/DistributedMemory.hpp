@@ -221,7 +221,6 @@ class [[gnu::visibility("default")]] DistributedMemory {
   Result<Subscription> tryWatch(const std::string& key, OnChange callback) noexcept;
 
  private:
-  DistributedMemory(const std::string& name, const Options& options);
   DistributedMemory(const std::string& name, const Options& options, const Tls& tls);
   std::unique_ptr<plumbline::sdk::Handle> handle_;
 };

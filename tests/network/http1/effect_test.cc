@@ -16,14 +16,5 @@ TEST(Effect, OnlyTheStoresOwn503LeavesNoDoubt) {
   EXPECT_FALSE(leaves_doubt({.fate = Reply::Fate::kNotSent}));
 }
 
-TEST(Effect, RefusalsOfTheLastReleaseAreKnownByTheirWords) {
-  for (const char* const body :
-       {"this member reaches no leader; ask another one, or repeat the request\n",
-        "etcdserver: no leader\n",
-        R"({"message":"too few of the key's nodes have answered; nothing was changed"})"}) {
-    EXPECT_FALSE(leaves_doubt({.status = 503, .body = body})) << body;
-  }
-}
-
 }  // namespace
 }  // namespace plumbline::http1

@@ -207,7 +207,7 @@ TEST(Server, LeavesOutTheBodyForHead) {
   EXPECT_EQ(answer.find("value"), Bytes::npos);
 }
 
-// RFC 9112 asks for 400, but clients of 0.2.0 may omit the header.
+// RFC 9112 asks for 400, but the server needs no name of a host.
 TEST(Server, ServesARequestWithoutHost) {
   EXPECT_TRUE(send("GET /key/a HTTP/1.1\r\n\r\n").bytes.ends_with("value of a"));
 }

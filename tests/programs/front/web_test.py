@@ -18,7 +18,7 @@ EXCHANGES = {
     "GET /version HTTP/1.1\nHost: localhost\n\n": [200, 200],
     "OPTIONS * HTTP/1.1\r\nHost: localhost\r\n\r\n": [200, 200],
     "HEAD /version HTTP/1.2\r\nHost: localhost\r\n\r\n": [200, 200],
-    "GET /version HTTP/1.1\r\n\r\n": [200, 200],  # unlike the RFC, for clients of 0.2.0
+    "GET /version HTTP/1.1\r\n\r\n": [200, 200],  # unlike the RFC
     GET + "Host: localhost\r\n\r\n": [400],
     GET + "Connection: TE, Close\r\n\r\n": [200],
     "GET /version HTTP/1.0\r\n\r\n": [200],

@@ -215,7 +215,7 @@ Result<std::string> ask_for_place(const RingFlags& flags, const Address& own) {
     if (reply.status == 0 || reply.status > 501)
       return Error{Errc::kRefused, ring::message_in(reply)};
     if (reply.status == 403 || reply.status == 409) return invalid(ring::message_in(reply));
-    return invalid(text_of(server) + " is no node of `plumbd ring` 0.3.0; correct --join-to");
+    return invalid(text_of(server) + " is no node of `plumbd ring`; correct --join-to");
   };
   const Duration patience = flags.bootstrap.waits() ? startup::kWithoutEnd : kJoinPatience;
   ServeMeanwhile serve;

@@ -60,6 +60,7 @@ class AnyRelease:
                     self.assertEqual(set(until(nodes.protocols)), {self.protocol})
 
     def test_members_keep_their_replicas_and_begin_the_new_protocol(self):
+        """The upgrade that needs no old peer: all nodes have stopped, and all start as new ones."""
         for kind in STORES:
             with self.subTest(kind), self.nodes_of(kind) as nodes:
                 nodes.launch()

@@ -1,6 +1,6 @@
 """Three nodes are upgraded and rolled back under load: upgrade_test.py OLD_BIN NEW_BIN.
 
-Both are folders with plumbd and plumbctl; OLD_BIN has those of release 0.2.0 or later.
+Both are folders with plumbd and plumbctl; OLD_BIN has those of the previous release.
 """
 
 import contextlib
@@ -12,16 +12,12 @@ from support.growing_store import DISCOVERY, Store
 from support.released_nodes import Nodes
 
 WRITES_PER_STAGE = 30
+PROTOCOL = 2  # of both releases
 
 
 def await_writes(nodes):
     wanted = len(nodes.stored) + WRITES_PER_STAGE
     until(lambda: len(nodes.stored) >= wanted)
-
-
-def protocol_of(nodes):
-    """The latest one of their programs. Release 0.2.0 prints the version 0.1.0."""
-    return 1 if b" 0.1.0" in nodes.plumbd("--version").stdout else 2
 
 
 class Upgrade(unittest.TestCase):
@@ -31,8 +27,7 @@ class Upgrade(unittest.TestCase):
         with Nodes(kind, given.old) as nodes:
             nodes.launch()
             nodes.await_all()
-            self.former_protocol = protocol_of(nodes)
-            until(lambda: nodes.protocols() == [self.former_protocol] * len(NODES))
+            until(lambda: nodes.protocols() == [PROTOCOL] * len(NODES))
             if joined:
                 nodes.replace_last_node()
             with nodes.load():
@@ -43,9 +38,9 @@ class Upgrade(unittest.TestCase):
                     await_writes(nodes)
                     nodes.launch(node)
                     nodes.await_all()
-                    self.check_former_protocol(nodes)
+                    self.check_service(nodes)
                 yield nodes
-                until(lambda: nodes.protocols() == [2, 2, 2])
+                until(lambda: nodes.protocols() == [PROTOCOL] * len(NODES))
                 await_writes(nodes)
             self.assertEqual(nodes.running(), [1, 2, 3])
             # Each majority now needs the last node. Clients of the old release still work.
@@ -55,20 +50,20 @@ class Upgrade(unittest.TestCase):
             self.assertEqual(nodes.lost(), [])
             print(f"{kind}: none of {len(nodes.stored)} acknowledged writes is lost", flush=True)
 
-    def check_former_protocol(self, nodes, running=NODES):
+    def check_service(self, nodes, running=NODES):
         await_writes(nodes)
         self.assertCountEqual(nodes.running(), running)
-        self.assertEqual(set(until(nodes.protocols)), {self.former_protocol})
+        self.assertEqual(set(until(nodes.protocols)), {PROTOCOL})
 
-    def test_new_protocol_begins_after_the_last_node(self):
+    def test_both_releases_serve_together_and_keep_their_replicas(self):
         for kind in STORES:
             with self.subTest(kind), self.before_last_node(kind) as nodes:
                 if kind in RAFT_STORES:
                     for leader in (3, 1):  # each release leads the other
                         until(lambda: nodes.ctl("transfer", leader).returncode == 0)
-                        self.check_former_protocol(nodes)
+                        self.check_service(nodes)
                 nodes[3].stop()
-                self.check_former_protocol(nodes, running=(1, 2))
+                self.check_service(nodes, running=(1, 2))
                 nodes.launch(3)
                 if kind in RAFT_STORES:
                     self.assertEqual(until(nodes.replicas), {1: 1, 2: 2, 3: 3})
@@ -107,17 +102,12 @@ class Upgrade(unittest.TestCase):
         for kind, joined in [*((kind, False) for kind in RAFT_STORES), ("map", True)]:
             with self.subTest(kind, joined=joined), self.before_last_node(kind, joined) as nodes:
                 nodes.empty(3)
-                self.check_former_protocol(nodes, running=(1, 2))
+                self.check_service(nodes, running=(1, 2))
                 nodes.launch(3)
                 nodes.await_healing(3, 4 if joined else 3)
 
 
 class Rollback(unittest.TestCase):
-    def setUp(self):
-        with Nodes("map", given.old) as nodes:
-            if protocol_of(nodes) == 1:
-                self.skipTest("no store returns to protocol 1")
-
     def restart_each(self, nodes, programs):
         """No node may give up its data, and so return as a new replica."""
         replicas = until(nodes.replicas) if nodes.kind in RAFT_STORES else None
@@ -152,9 +142,6 @@ class Rollback(unittest.TestCase):
                 for node in (1, 3, 2):
                     start(node, flags=["--no-bootstrap"])
                 nodes.await_all()
-                if kind in RAFT_STORES:
-                    for node, replica in until(nodes.replicas).items():
-                        nodes[node].flags = ("--join", f"--replica={replica}")
                 self.restart_each(nodes, given.old)
                 self.assertEqual(nodes.lost(), [])
 
@@ -173,8 +160,7 @@ class Rollback(unittest.TestCase):
                 for node in NODES:
                     store.do("put", f"key{node}", "value")
                     store.nodes[node].stop()
-                    own = ["--node=1", *flags[1:]] if kind == "ring" and node == 1 else flags
-                    store.launch(node, *own).await_ready()
+                    store.launch(node, "--no-bootstrap", *flags).await_ready()
                     store.await_members(3)
                 self.assertEqual(store.pairs(), {f"key{node}": "value" for node in NODES})
 

@@ -51,9 +51,7 @@ LATER_BUILDS = ("quick plumbline", "plants plumbline", "gcc plumbline plumbd plu
                 "asan plumbline plumbd plumbctl fuzzers")
 STEPS = {
     "hosts": run_commands("test hosts"),
-    # The releases to which the manual offers a rollback, and the last one with the former protocol.
-    "upgrade": run_commands("test upgrade d2b3112e", "test upgrade d93b3e23",
-                            "test upgrade 3476e84", "test upgrade 1ec4098"),
+    "upgrade": run_commands("test upgrade d2b3112e"),  # the previous release
     "kubernetes": run_commands("test kubernetes"),
     "sources": run_labelled("release", "release"),
     "workflows": run_commands("test workflows"),

@@ -2,7 +2,7 @@
 the members: recipes_test.py PROGRAMS.
 
 The commands come from the pages. Each function unpacks all steps of its section, so it fails if
-one gains a command. FORMER names the programs of an earlier release; by default, PROGRAMS."""
+one gains a command. FORMER names the programs of the previous release; by default, PROGRAMS."""
 
 import os
 import pathlib
@@ -74,25 +74,30 @@ def restore(store):
 
 
 def roll_back(store):
-    [for_etcd, for_ring], [], [install] = steps_in("upgrading.md", "Rollback")
+    [install], [] = steps_in("upgrading.md", "Rollback")
     for machine in store:
-        has_number = "PLUMBLINE_NODE=" in machine.follow("cat /etc/plumbd/one.env")
-        machine.follow(for_etcd * store.naming.startswith("etcd") +
-                       for_ring * (store.kind == "ring" and has_number) + install)
+        machine.follow(install)
         store.await_whole().write(f"rolled-back{machine.number}")
+
+
+def upgrade_together(store):
+    [], [stop], [copy], [install], [] = steps_in(
+        "upgrading.md", "Stop all nodes and upgrade them together")
+    for script in (stop, copy, install):
+        for machine in store:
+            machine.follow(script)
+    store.await_whole().write("upgraded-together")
 
 
 class Recipes:
     def check(self, kind, naming):
         former = pathlib.Path(os.environ.get("FORMER") or given.programs).resolve()
         with Deployment(kind, naming, programs=former) as store:
-            if b"--no-bootstrap" not in store.plumbd("replica", "--help").stdout:
-                self.skipTest("these steps begin with 0.5.0; upgrade_test.py has earlier releases")
             for machine in store:
                 (machine.folder / "plumbd_0.6.0_amd64.deb").symlink_to(former)
                 (machine.folder / "plumbd_0.7.0_amd64.deb").symlink_to(given.programs)
             store.create().write("first")
-            for recipe in (upgrade, replace_disk, restore, roll_back):
+            for recipe in (upgrade, replace_disk, restore, roll_back, upgrade_together):
                 recipe(store)
                 self.assertEqual(store.read(), store.pairs, recipe.__name__)
 

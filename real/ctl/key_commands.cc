@@ -85,14 +85,10 @@ Answer ask_keys(const KeyCall& call, Need need, const std::function<Answer(Keys&
     });
   }
   return answer_from(with_session, call, [&](Session& session) {
-    const Store store = find_store_for_http(session, need, /*has_namespace=*/false);
-    // Followers of 0.3.0 forward only the requests of `Remote`.
-    const bool needs_forwarding =
-        need == Need::kLeader && store.kind->has_one_leader && has_follower(store.servers);
-    if ((!store.servers.empty() && !needs_forwarding) || !store.kind->has_group)
-      return ask(*store.kind->keys(store));
+    const Store store = find_store_for_http(session, need);
+    if (!store.servers.empty() || !store.kind->has_group) return ask(*store.kind->keys(store));
     // A URL of a Raft store. Only the stores with a history are made for proxies of HTTP.
-    if (asked.stale || (!store.kind->has_history && !needs_forwarding))
+    if (asked.stale || !store.kind->has_history)
       return ask(*store.kind->keys(find_store(session, need)));
     Remote remote(store, call.flags);
     return ask(*entries::keys(remote, {}, std::nullopt));

@@ -22,12 +22,6 @@ std::string disk_of(const wire::Status& status) {
 
 std::string or_dash(std::uint64_t number) { return number == 0 ? "-" : std::to_string(number); }
 
-// Releases up to 0.2.0 have the first protocol, and do not name it.
-std::uint32_t protocol_of(const wire::Status& status) { return std::max(status.protocol(), 1U); }
-std::uint32_t version_of(const wire::Status& status) {
-  return std::max(status.latest_protocol(), 1U);
-}
-
 Json json_of(const Member& member, const Cluster& cluster) {
   Json object = {{"node", member.node.value}, {"replica", member.replica.value}};
   object["kind"] = member.kind;
@@ -44,12 +38,12 @@ Json status_json(const Member& member, const Cluster& cluster) {
   if (!member.status) return object;
   const wire::Status& status = *member.status;
   object["server"] = member.server;
-  object["kind"] = kind_name(status);
+  object["kind"] = status.store();
   object["role"] = status.role();
   object["term"] = status.term();
   object["leader"] = status.leader();
-  object["version"] = version_of(status);
-  object["protocol"] = protocol_of(status);
+  object["version"] = status.latest_protocol();
+  object["protocol"] = status.protocol();
   // A member that has not replayed its log reports no state.
   if (status.applied() != 0) object["revision"] = status.revision();
   object["disk"] = disk_of(status);
@@ -142,8 +136,8 @@ std::string remarks(const Cluster& cluster, const Vitals& vitals) {
     if (!member.status->waits_for().empty()) {
       text += node + " waits " + member.status->waits_for() + "\n";
     }
-    if (leads(*member.status) && protocol_of(*member.status) < version_of(*member.status)) {
-      text += "the store uses protocol " + std::to_string(protocol_of(*member.status)) +
+    if (leads(*member.status) && member.status->protocol() < member.status->latest_protocol()) {
+      text += "the store uses protocol " + std::to_string(member.status->protocol()) +
               " until every member has run with the newest version\n";
     }
   }

@@ -52,7 +52,7 @@ Cluster cluster_of(const std::vector<ServerStatus>& servers, const wire::Status&
   Cluster cluster;
   cluster.leader = NodeId(leads(best) ? best.node() : 0);
   cluster.identity = best.group_identity();
-  cluster.store = kind_name(best);
+  cluster.store = best.store();
   cluster.logs_addresses = best.protocol() >= 2;
   cluster.configuration = LogIndex(best.members().index());
   cluster.next_replica = ReplicaId(best.members().next_id());
@@ -149,8 +149,8 @@ Store look(Session& session, Need need) {
 Cluster group_of(const Store& store) { return cluster_of(store.servers, *best_of(store.servers)); }
 
 Cluster group_with_leader(const Store& store) {
+  require_leader(store);
   const auto follower = std::ranges::find_if(store.servers, &ServerStatus::forwards);
-  if (follower == store.servers.end()) require_leader(store);
   Cluster cluster = group_of(store);
   if (!cluster.leader) cluster.leader = NodeId(follower->status->leader());
   return cluster;

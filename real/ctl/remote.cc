@@ -27,10 +27,7 @@ constexpr http1::SizeLimits kAnswerSize{.body_bytes = 16 << 20};
 constexpr Duration kDownloadWait = seconds(300);
 
 Failure failure_of(const http1::Reply& reply, bool changes) {
-  std::string why = printable(reply.body.substr(0, reply.body.find_last_not_of('\n') + 1));
-  // A proxy sends a whole page.
-  if (why.empty() || reply.header("content-type").starts_with("text/html"))
-    why = "the server has answered with HTTP status " + std::to_string(reply.status);
+  std::string why = reason_of(reply);
   if (reply.status == 404 || reply.status == 501) {
     return {Outcome::kRefused, "the server does not have this request (" + why +
                                    "); correct --servers, or upgrade plumbd"};
@@ -142,7 +139,7 @@ void Remote::download(const http1::Request& request, const TakeBytes& take) {
 
 Report with_remote(const CommonFlags& flags, const std::function<Report(Remote&)>& command) {
   return with_session(flags, [&](Session& session) {
-    Remote remote(find_store_for_http(session, Need::kLeader, flags.space.has_value()), flags);
+    Remote remote(find_store_for_http(session, Need::kLeader), flags);
     return command(remote);
   });
 }

@@ -9,6 +9,7 @@
 #include "nodes/client/admin.h"
 #include "real/asio/address.h"
 #include "real/ctl/outcome.h"
+#include "real/ctl/text.h"
 
 namespace plumbline::ctl {
 namespace {
@@ -178,9 +179,7 @@ bool Session::pause(Duration length) {
 }
 
 void Session::add_token(http1::Request& request) const {
-  if (token_.empty()) return;
-  request.headers.emplace_back("authorization", "Bearer " + token_);
-  request.headers.emplace_back("x-api-key", token_);  // a ring of 0.2.0 knows only this one
+  if (!token_.empty()) request.headers.emplace_back("authorization", "Bearer " + token_);
 }
 
 std::vector<http1::Reply> Session::call_each(const std::vector<Address>& servers,
@@ -308,6 +307,14 @@ std::string problem_of(const ServerStatus& server) {
   const std::string address = real::text_of(server.address);
   const std::string& reason = server.status.error().detail;
   return reason.find(address) == reason.npos ? address + ": " + reason : reason;
+}
+
+std::string reason_of(const http1::Reply& reply) {
+  std::string why = printable(reply.body.substr(0, reply.body.find_last_not_of('\n') + 1));
+  // A proxy sends a whole page.
+  if (why.empty() || reply.header("content-type").starts_with("text/html"))
+    return "the server has answered with HTTP status " + std::to_string(reply.status);
+  return why;
 }
 
 std::string why_unreachable(const std::vector<ServerStatus>& servers) {

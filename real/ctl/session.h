@@ -106,7 +106,9 @@ bool has_follower(const std::vector<ServerStatus>& servers);
 std::vector<client::Server> reachable(const std::vector<ServerStatus>& servers);
 // Why it gave no status, with its address. REQUIRES: it gave none.
 std::string problem_of(const ServerStatus& server);
-// One line for all that gave none.
+// The text of an answer that is an error, or its status if it has no text for a terminal.
+std::string reason_of(const http1::Reply& reply);
+// One line for all servers that gave no status.
 std::string why_unreachable(const std::vector<ServerStatus>& servers);
 // Why no server that answered leads: there is no leader, or the members reach one and we do not.
 std::string why_no_leader(const std::vector<ServerStatus>& servers);

@@ -27,7 +27,7 @@ Result<Credentials> credentials_of(const std::string& user) {
 }
 
 void sign_in(Session& session, const Credentials& user) {
-  const Store store = find_store_for_http(session, Need::kLeader, /*has_namespace=*/false);
+  const Store store = find_store_for_http(session, Need::kLeader);
   if (!store.servers.empty()) require_leader(store);
   if (store.kind->sign_in == nullptr) throw Failure{Outcome::kUsage, kNoUsers};
   if (const auto token = store.kind->sign_in(store, user)) session.set_token(*token);

@@ -5,6 +5,7 @@
 
 #include "nodes/base/typed_text.h"
 #include "real/asio/address.h"
+#include "real/ctl/old_nodes.h"
 #include "real/ctl/stores/table.h"
 
 namespace plumbline::ctl {
@@ -50,6 +51,19 @@ Store opened(Store store) {
   return store;
 }
 
+// For a server whose answer to GET /version names no kind of store.
+Failure failure_without_kind(const ServerStatus& server) {
+  const int status = server.version.status;
+  const std::string address = real::text_of(server.address);
+  if (status == 200 || status == 404 || status == 501) {
+    return {Outcome::kRefused, address + " names no store at /version; correct --servers, or let " +
+                                   "the proxy pass that path. If it is a node of Plumbline, it " +
+                                   describe_old_node()};
+  }
+  return {status >= 500 ? Outcome::kUnreachable : Outcome::kRefused,
+          address + ": " + reason_of(server.version)};
+}
+
 const StoreKind* kind_by_http(const std::vector<ServerStatus>& servers) {
   for (const ServerStatus& server : servers) {
     if (const StoreKind* const kind = kind_in_version(server.version)) return kind;
@@ -57,14 +71,17 @@ const StoreKind* kind_by_http(const std::vector<ServerStatus>& servers) {
   return nullptr;
 }
 
-// Null if no server speaks HTTP.
-const StoreKind* kind_at_urls(Session& session, bool has_namespace) {
+// Returns null if the servers are no URLs, or if none of them speaks HTTP.
+const StoreKind* kind_at_urls(Session& session) {
+  if (!session.has_urls()) return nullptr;
   const auto servers =
       session.call([&](Yield& yield) { return session.ask_versions(yield, kPatience); });
+  refuse_old_nodes(servers);
   if (const StoreKind* const kind = kind_by_http(servers)) return kind;
-  const auto has_answered = [](const ServerStatus& server) { return server.version.status != 0; };
-  return std::ranges::any_of(servers, has_answered) ? &kind_without_version(has_namespace)
-                                                    : nullptr;
+  for (const ServerStatus& server : servers) {
+    if (server.version.status != 0) throw failure_without_kind(server);
+  }
+  return nullptr;
 }
 
 Store ask_servers(Session& session, Need need, Duration patience) {
@@ -72,6 +89,7 @@ Store ask_servers(Session& session, Need need, Duration patience) {
                 return need == Need::kLeader ? session.wait_for_leader(yield, patience)
                                              : session.ask_all(yield, patience);
               })};
+  refuse_old_nodes(store.servers);
   store.reports = reports_of(store.servers);
   const auto waits = [](const diagnosis::Report& one) { return !one.waits_for.empty(); };
   if (!store.reports.empty() && std::ranges::all_of(store.reports, waits))
@@ -96,13 +114,13 @@ Store ask_servers(Session& session, Need need, Duration patience) {
 }  // namespace
 
 Store find_store(Session& session, Need need, Duration patience) {
-  const StoreKind* const kind = session.has_urls() ? kind_at_urls(session, false) : nullptr;
+  const StoreKind* const kind = kind_at_urls(session);
   if (kind != nullptr && !kind->has_group) return opened({session, kind, need, {}});
   return ask_servers(session, need, patience);
 }
 
-Store find_store_for_http(Session& session, Need need, bool has_namespace) {
-  const StoreKind* const kind = session.has_urls() ? kind_at_urls(session, has_namespace) : nullptr;
+Store find_store_for_http(Session& session, Need need) {
+  const StoreKind* const kind = kind_at_urls(session);
   return kind != nullptr ? opened({session, kind, need, {}})
                          : ask_servers(session, need, kPatience);
 }
@@ -124,7 +142,7 @@ std::vector<Address> addresses_of(const Store& store) {
 }
 
 void require_leader(const Store& store) {
-  if (!has_leader(store.servers))
+  if (!has_leader(store.servers) && std::ranges::none_of(store.servers, &ServerStatus::forwards))
     throw Failure{Outcome::kUnreachable, why_no_leader(store.servers)};
 }
 

@@ -27,16 +27,16 @@ struct Store {
   std::uint64_t identity() const { return diagnosis::choose_store(reports); }
 };
 
-// Asks the servers what they are. Throws Failure if none answers. A store that has no leader in
-// time is still returned.
+// Asks the servers what they are. Throws Failure if none answers, or if a named one is too old. A
+// store that has no leader in time is still returned.
 Store find_store(Session& session, Need need, Duration patience = kPatience);
 // The same for a command that HTTP can carry. If the servers are given as URLs, they may be
 // proxies, so no other server is looked for.
-Store find_store_for_http(Session& session, Need need, bool has_namespace);
+Store find_store_for_http(Session& session, Need need);
 // The servers that have answered, the leader first; all of the list if `servers` is empty.
 std::vector<Address> addresses_of(const Store& store);
-// Throws Failure if no server leads. Sent at the end of its time, a change would have no known
-// outcome.
+// Throws Failure if no server leads or forwards to a leader. Sent at the end of its time, a change
+// would have no known outcome.
 void require_leader(const Store& store);
 
 }  // namespace plumbline::ctl

@@ -3,6 +3,7 @@
 #include "nodes/base/json/json.h"
 #include "nodes/base/typed_text.h"
 #include "real/asio/address.h"
+#include "real/ctl/old_nodes.h"
 #include "real/ctl/text.h"
 #include "real/tls/expiry.h"
 
@@ -73,6 +74,8 @@ std::string Vitals::remarks() const {
   constexpr std::uint64_t kPlentyBytes = std::uint64_t{1} << 30;
   std::string text;
   for (const auto& [node, own] : nodes_) {
+    if (const auto problem = check_release(own.value("version", "")))
+      text += "node " + std::to_string(node) + " " + *problem + "\n";
     const std::uint64_t left = number_in(own, "freeBytes");
     if (left >= std::min(kPlentyBytes, number_in(own, "diskBytes") / 100 * kLowDiskPercent))
       continue;
@@ -120,7 +123,7 @@ std::optional<std::string> ask_readiness(Session& session, const std::vector<Add
     if (reply.status == 200) return std::nullopt;
     if (reply.status == 503) reason = reason_in(reply.body);
   }
-  // A server of 0.2.0 has no probe, and answers or closes at once.
+  // An embedded node may serve no HTTP, and then closes the connection at once.
   if (!reason && session.world().clock.now() >= end)
     return "its probe of readiness has not ended in time";
   return reason;

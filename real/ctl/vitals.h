@@ -22,7 +22,7 @@ class Vitals {
 
   // Appends the cells of kColumns to the row, and the same figures to the JSON.
   void show(std::uint32_t node, std::vector<std::string>& row, nlohmann::ordered_json& json) const;
-  // A line for each disk that is nearly full, and lines on the expiry of certificates.
+  // Lines on releases that are too old, disks that are nearly full, and the expiry of certificates.
   std::string remarks() const;
   // A line for a node that refuses writes. `store` is the kind of store.
   std::string advice_for_full(std::uint32_t node, std::string_view store) const;

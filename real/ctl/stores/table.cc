@@ -68,20 +68,11 @@ const StoreKind& kind_named(std::string_view name) {
   return kind == std::end(kStoreKinds) ? store_kinds().back() : *kind;
 }
 
-// Servers of releases that had only the map report no kind.
-std::string kind_name(const wire::Status& status) {
-  return status.store().empty() ? "map" : status.store();
-}
-
 const StoreKind* kind_in_version(const http1::Reply& reply) {
   nlohmann::json version = parse_json_text(reply.body);
   if (reply.status != 200 || !version.is_object()) return nullptr;
   if (version["store"].is_string()) return &kind_named(version["store"].get<std::string>());
   return version.contains("etcdserver") ? &kind_named("mvcc") : nullptr;
-}
-
-const StoreKind& kind_without_version(bool has_namespace) {
-  return kind_named(has_namespace ? "controller" : "ring");
 }
 
 }  // namespace plumbline::ctl

@@ -54,13 +54,8 @@ struct StoreKind {
 // The last row stands for all names that have no row of their own.
 std::span<const StoreKind> store_kinds();
 const StoreKind& kind_named(std::string_view name);
-std::string kind_name(const wire::Status& status);
-inline const StoreKind& kind_of(const wire::Status& status) {
-  return kind_named(kind_name(status));
-}
+inline const StoreKind& kind_of(const wire::Status& status) { return kind_named(status.store()); }
 // From the answer to GET /version. Null if it names none.
 const StoreKind* kind_in_version(const http1::Reply& reply);
-// For URLs at which that path is missing: a store of 0.2.0, or a proxy that passes only some paths.
-const StoreKind& kind_without_version(bool has_namespace);
 
 }  // namespace plumbline::ctl

@@ -55,6 +55,9 @@ class Forwarding(unittest.TestCase):
                 lease = insist(node.await_ready().etcdctl, "lease", "grant", 3600).stdout.split()[1]
                 renewed = insist(node.etcdctl, "lease", "keep-alive", "--once", lease.decode())
                 self.assertIn(b"TTL(3600)", renewed.stdout)
+                # plumbctl reaches only this node, which is a follower in two of three cases.
+                node.insist("put", "writer", node.name)
+                self.assertEqual(node.insist("get", "writer"), node.name.encode())
 
     def test_hasleader_holds_for_methods_that_need_no_leader(self):
         with Cluster("mvcc") as nodes:

@@ -22,6 +22,7 @@ class Member(socketserver.StreamRequestHandler):
         role = self.server.roles.pop(0) if self.server.roles[1:] else self.server.roles[0]
         status = {"node": self.server.node, "replica": self.server.node, "role": role, "term": 2,
                   "leader": 0 if role == "candidate" else 1, "nodes": self.server.nodes,
+                  "store": "map", "protocol": 2, "latest_protocol": 2,
                   "members": {"voters": [{"node": n, "replica": n} for n in (1, 2)]}}
         reply = wire.ClientReply(version=1, id=request.id, result="OK", status=status)
         self.wfile.write(reply.ByteSize().to_bytes(4, "little") + reply.SerializeToString())

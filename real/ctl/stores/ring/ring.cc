@@ -66,8 +66,7 @@ Answer answer_to(const http1::Request& request, const http1::Reply& reply) {
   const std::string message = message_in(reply);
   if (reply.status == 404 && message != "the key has no value" &&
       !message.ends_with("is no member"))
-    return {Outcome::kRefused,
-            "this server is no store of Plumbline, or one of 0.2.0; name it as HOST:PORT"};
+    return {Outcome::kRefused, "this server is no node of a ring; correct --servers"};
   if (http1::leaves_doubt(reply)) {
     if (reads) return {Outcome::kUnreachable, message_in(reply)};
     return {Outcome::kUnknown, message_in(reply) + (reply.status == 504 ? "" : kMayHaveEffect)};

@@ -16,17 +16,13 @@ using Json = nlohmann::ordered_json;
 constexpr Duration kStatusPatience = seconds(1);
 constexpr Duration kNoticedWithin = seconds(2);
 
-// A node of protocol 1 reports neither a protocol nor `whole`.
 std::string describe_protocol(const Json& status) {
-  if (!status.contains("protocol")) return "1";
   const std::string own = text_in(status, "protocol");
   const std::string ring = text_in(status, "ring_protocol");
   return own == ring ? own : own + " (ring: " + ring + ")";
 }
 
-bool is_whole(const Json& status) {
-  return text_in(status, "whole") == "true" || text_in(status, "disk") == "ok";
-}
+bool is_whole(const Json& status) { return text_in(status, "whole") == "true"; }
 
 std::string describe_ignored(const Json& status) {
   std::string lines;

@@ -11,7 +11,7 @@ namespace plumbline::ctl::entries {
 
 using Json = Remote::Json;
 
-Json to_json(const Bytes& key, const std::optional<Bytes>& value, const Options& options) {
+Json to_json(const Bytes& key, const std::optional<Bytes>& value, const KeyOptions& options) {
   Json object = {{"key", encode_base64(key)}};
   if (value) {
     object["value"] = encode_base64(*value);
@@ -38,7 +38,7 @@ Answer read(Remote& remote, const Bytes& key, std::optional<std::int64_t> revisi
 }
 
 Answer write(Remote& remote, const Bytes& key, const std::optional<Bytes>& value,
-             const Options& options) {
+             const KeyOptions& options) {
   const Json answer =
       remote.change("write", {{"writes", Json::array({to_json(key, value, options)})}});
   if (answer.at("saved") == true) return {.revision = answer.at("revision").get<std::uint64_t>()};
@@ -50,17 +50,22 @@ Answer write(Remote& remote, const Bytes& key, const std::optional<Bytes>& value
 
 class EntryKeys final : public Keys {
  public:
-  EntryKeys(Remote& remote, Options options, std::optional<std::int64_t> revision)
-      : remote_(remote), options_(std::move(options)), revision_(revision) {}
+  EntryKeys(const Store& store, const CommonFlags& flags, KeyOptions options)
+      : remote_(store, flags), options_(std::move(options)) {
+    if (options_.if_revision && !store.kind->has_revisions)
+      throw Failure{Outcome::kRefused, kNoRevisions};
+  }
 
-  Answer get(const Bytes& key, bool /*stale*/) override { return read(remote_, key, revision_); }
+  Answer get(const Bytes& key, bool /*stale*/) override {
+    return read(remote_, key, options_.revision);
+  }
   Answer put(const Bytes& key, const Bytes& value) override {
     return write(remote_, key, value, options_);
   }
   Answer remove(const Bytes& key) override { return write(remote_, key, std::nullopt, options_); }
   Answer compare_and_swap(const Bytes& key, const std::optional<Bytes>& expected,
                           const Bytes& value) override {
-    Options options = options_;
+    KeyOptions options = options_;
     for (;;) {
       const Answer present = read(remote_, key, std::nullopt);
       if (present.value != expected) {
@@ -74,21 +79,19 @@ class EntryKeys final : public Keys {
   }
 
  private:
-  Remote& remote_;
-  const Options options_;
-  const std::optional<std::int64_t> revision_;
+  Remote remote_;
+  const KeyOptions options_;
 };
 
 }  // namespace
 
-std::unique_ptr<Keys> keys(Remote& remote, const Options& options,
-                           std::optional<std::int64_t> revision) {
-  if (options.if_revision && !remote.kind().has_revisions)
-    throw Failure{Outcome::kRefused, kNoRevisions};
-  return std::make_unique<EntryKeys>(remote, options, revision);
+std::unique_ptr<Keys> keys(const Store& store, const CommonFlags& flags,
+                           const KeyOptions& options) {
+  return std::make_unique<EntryKeys>(store, flags, options);
 }
 
-Answer restore(Remote& remote, const Bytes& key, std::int64_t revision, Options options) {
+Answer restore(Remote& remote, const Bytes& key, KeyOptions options) {
+  const std::int64_t revision = *options.revision;
   const Answer old = read(remote, key, revision);
   if (!old.value) {
     return {Outcome::kAbsent, "the key had no value at revision " + std::to_string(revision)};

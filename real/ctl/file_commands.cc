@@ -13,6 +13,7 @@
 #include <span>
 
 #include "real/asio/posix_file.h"
+#include "real/ctl/entries.h"
 #include "real/ctl/import_file.h"
 #include "real/ctl/progress.h"
 #include "real/ctl/stores/table.h"

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "real/ctl/entries.h"
+#include "real/ctl/keys.h"
 
 namespace plumbline::ctl {
 
@@ -11,7 +11,7 @@ struct ImportLine {
   std::size_t number = 0;
   Bytes key;
   Bytes value;
-  entries::Options options;
+  KeyOptions options;
   bool is_element = false;  // `number` counts the elements of a list
 
   std::string place() const { return (is_element ? "element " : "line ") + std::to_string(number); }

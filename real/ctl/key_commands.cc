@@ -24,9 +24,8 @@ struct KeyFlags {
   bool absent = false;
   bool stale = false;
   bool is_prefix = false;
-  std::optional<std::int64_t> revision;
   std::int64_t delta = 1;
-  entries::Options entry;
+  KeyOptions options;
 };
 
 // No more than a server would refuse anyway.
@@ -76,29 +75,17 @@ Answer answer_from(const auto& with, const KeyCall& call, const auto& ask) {
   return answer;
 }
 
-// Picks the adapter: that of the store's row, unless an option needs the requests of `Remote`.
-Answer ask_keys(const KeyCall& call, Need need, const std::function<Answer(Keys&)>& ask) {
-  const KeyFlags& asked = call.asked;
-  if (call.flags.space || asked.revision || asked.entry != entries::Options()) {
-    return answer_from(with_remote, call, [&](Remote& remote) {
-      return ask(*entries::keys(remote, asked.entry, asked.revision));
-    });
-  }
+Answer ask_keys(const KeyCall& call, KeyUse use, const std::function<Answer(Keys&)>& ask) {
   return answer_from(with_session, call, [&](Session& session) {
-    const Store store = find_store_for_http(session, need);
-    if (!store.servers.empty() || !store.kind->has_group) return ask(*store.kind->keys(store));
-    // A URL of a Raft store. Only the stores with a history are made for proxies of HTTP.
-    if (asked.stale || !store.kind->has_history)
-      return ask(*store.kind->keys(find_store(session, need)));
-    Remote remote(store, call.flags);
-    return ask(*entries::keys(remote, {}, std::nullopt));
+    return ask(*open_keys(session, call.flags, call.asked.options, use));
   });
 }
 
 Report run_get(const KeyCall& call) {
   const bool hex = call.flags.hex;
-  Answer answer = ask_keys(call, Need::kAnyServer,
-                           [&](Keys& keys) { return keys.get(call.key, call.asked.stale); });
+  const bool stale = call.asked.stale;
+  Answer answer = ask_keys(call, stale ? KeyUse::kStaleRead : KeyUse::kRead,
+                           [&](Keys& keys) { return keys.get(call.key, stale); });
   if (answer.outcome == Outcome::kDone && !answer.value) answer.outcome = Outcome::kAbsent;
   Report report = report_of(answer, call.key, call.flags);
   if (answer.outcome == Outcome::kAbsent) report.text = shown(call.key, hex) + " has no value";
@@ -118,7 +105,7 @@ Report report_write(const KeyCall& call, const char* done, const Answer& answer)
 }
 
 Report run_write(const KeyCall& call, const char* done, const std::function<Answer(Keys&)>& write) {
-  return report_write(call, done, ask_keys(call, Need::kLeader, write));
+  return report_write(call, done, ask_keys(call, KeyUse::kWrite, write));
 }
 
 Report run_put(const KeyCall& call) {
@@ -157,7 +144,7 @@ Report run_cas(const KeyCall& call) {
 
 Report run_restore(const KeyCall& call) {
   const Answer answer = answer_from(with_remote, call, [&](Remote& remote) {
-    return entries::restore(remote, call.key, *call.asked.revision, call.asked.entry);
+    return entries::restore(remote, call.key, call.asked.options);
   });
   return report_write(call, "restored", answer);
 }
@@ -174,16 +161,16 @@ Report run_increment(const KeyCall& call) {
 
 void add_value_flags(CLI::App& command, KeyFlags& asked) {
   command.add_option("VALUE", asked.value, "the value; - reads it from standard input")->required();
-  command.add_option("--type", asked.entry.type, kTypeHelp)
+  command.add_option("--type", asked.options.type, kTypeHelp)
       ->check(CLI::IsMember({"string", "int", "double", "bool", "bytes"}))
       ->needs("-n");
-  command.add_option("--ttl", asked.entry.ttl, "seconds until the key is deleted")
+  command.add_option("--ttl", asked.options.ttl, "seconds until the key is deleted")
       ->check(at_least(1));
 }
 
 CLI::Option* add_condition(CLI::App& command, KeyFlags& asked) {
   return command
-      .add_option("--if-revision", asked.entry.if_revision,
+      .add_option("--if-revision", asked.options.if_revision,
                   "only if this revision has written the key; 0: only if the key has no value")
       ->check(at_least(0));
 }
@@ -205,7 +192,8 @@ void add_key_commands(CLI::App& app, CommonFlags& flags, Report& report) {
     return *command;
   };
   CLI::App& get = add("get", "Print the value of a key, byte for byte", run_get);
-  get.add_option("--revision", asked->revision, "as it was at this revision")->check(at_least(0));
+  get.add_option("--revision", asked->options.revision, "as it was at this revision")
+      ->check(at_least(0));
   get.add_flag("--stale", asked->stale,
                "take what one server has, also without a majority; new writes may be missing")
       ->excludes("-n", "--revision");
@@ -213,7 +201,7 @@ void add_key_commands(CLI::App& app, CommonFlags& flags, Report& report) {
   CLI::App& put = add("put", "Store a value", run_put);
   put.alias("set");
   add_value_flags(put, *asked);
-  put.add_flag("--keep-ttl", asked->entry.keeps_ttl, "the key expires when it would have")
+  put.add_flag("--keep-ttl", asked->options.keeps_ttl, "the key expires when it would have")
       ->needs(add_condition(put, *asked))
       ->excludes("--ttl");
 
@@ -231,7 +219,9 @@ void add_key_commands(CLI::App& app, CommonFlags& flags, Report& report) {
       ->check(at_least(std::numeric_limits<std::int64_t>::min()));
 
   CLI::App& restore = add("restore", "Store an old version of a key as a new one", run_restore);
-  restore.add_option("REVISION", asked->revision, "from history")->required()->check(at_least(0));
+  restore.add_option("REVISION", asked->options.revision, "from history")
+      ->required()
+      ->check(at_least(0));
   add_condition(restore, *asked);
 }
 

@@ -1,10 +1,12 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "nodes/base/bytes.h"
+#include "real/ctl/commands.h"
 #include "real/ctl/outcome.h"
 #include "real/ctl/store.h"
 
@@ -18,6 +20,19 @@ struct Answer {
   std::optional<Bytes> value;  // get: the value. cas, when refused: the value that was there
   std::string type;            // of that value, if the store has types
 };
+
+// What a command asks for beyond the plain value of a key.
+struct KeyOptions {
+  std::string type;
+  std::int64_t ttl = 0;  // seconds
+  bool keeps_ttl = false;
+  std::optional<std::int64_t> if_revision;
+  std::optional<std::int64_t> revision;  // a read is of the state at this one
+
+  friend bool operator==(const KeyOptions&, const KeyOptions&) = default;
+};
+
+enum class KeyUse { kRead, kStaleRead, kWrite };
 
 // Functions are called outside of fibers, and may throw Failure.
 class Keys {
@@ -33,6 +48,11 @@ class Keys {
   virtual Answer compare_and_swap(const Bytes& key, const std::optional<Bytes>& expected,
                                   const Bytes& value) = 0;
 };
+
+// Finds the store and connects to its keys. Commands get their `Keys` only here, and README.md
+// explains which protocol they then speak. Throws Failure.
+std::unique_ptr<Keys> open_keys(Session& session, const CommonFlags& flags,
+                                const KeyOptions& options, KeyUse use);
 
 // For stores that serve `KvClient`. A write waits for its answer as long as the command may.
 std::unique_ptr<Keys> replica_keys(const Store& store);

@@ -125,6 +125,11 @@ Store find_store_for_http(Session& session, Need need) {
                          : ask_servers(session, need, kPatience);
 }
 
+Store with_statuses(const Store& store) {
+  if (!store.servers.empty() || !store.kind->has_group) return store;
+  return ask_servers(store.session, store.need, kPatience);
+}
+
 std::vector<Address> addresses_of(const Store& store) {
   if (store.servers.empty()) return store.session.servers();
   std::vector<ServerStatus> servers = store.servers;

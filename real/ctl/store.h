@@ -33,6 +33,8 @@ Store find_store(Session& session, Need need, Duration patience = kPatience);
 // The same for a command that HTTP can carry. If the servers are given as URLs, they may be
 // proxies, so no other server is looked for.
 Store find_store_for_http(Session& session, Need need);
+// Asks the members of a Raft group for their status, if only HTTP has found the store so far.
+Store with_statuses(const Store& store);
 // The servers that have answered, the leader first; all of the list if `servers` is empty.
 std::vector<Address> addresses_of(const Store& store);
 // Throws Failure if no server leads or forwards to a leader. Sent at the end of its time, a change

@@ -199,7 +199,6 @@ void add_key_commands(CLI::App& app, CommonFlags& flags, Report& report) {
       ->excludes("-n", "--revision");
 
   CLI::App& put = add("put", "Store a value", run_put);
-  put.alias("set");
   add_value_flags(put, *asked);
   put.add_flag("--keep-ttl", asked->options.keeps_ttl, "the key expires when it would have")
       ->needs(add_condition(put, *asked))

@@ -57,11 +57,8 @@ class EtcdStore final : public Store {
   bool has_namespaces() const override { return false; }
   Revision revision() const override { return node_.state().revision(); }
 
-  Bytes caller_in(const http2::Metadata& headers) const override {
-    return token_of(etcd::token_in(headers));
-  }
   Bytes caller_of(const http1::Request& request) const override {
-    const Bytes token = caller_in(request.headers);
+    const Bytes token = token_of(etcd::token_in(request.headers));
     return token.empty() ? kCertified + request.certified_name : token;
   }
 

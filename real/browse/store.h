@@ -125,13 +125,9 @@ class Store {
   // Of what this member has applied.
   virtual Revision revision() const = 0;
 
-  // Access::caller, from the headers of a request.
-  virtual Bytes caller_in(const http2::Metadata& headers) const {
-    return controller::caller_in(headers);
-  }
-  // The same, but the client's certificate counts too.
+  // Access::caller, from the headers of a request or from the client's certificate.
   virtual Bytes caller_of(const http1::Request& request) const {
-    return caller_in(request.headers);
+    return controller::caller_in(request.headers);
   }
   // The first step of each request. It needs a leader only to refuse a token.
   virtual std::optional<Refusal> admit(Yield& yield, const Access& access) = 0;

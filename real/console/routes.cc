@@ -122,11 +122,4 @@ void serve_site(http1::Server& server, World& world, const Site& site, const Opt
   if (options.mode != Mode::kOff) add_page(server, world, site, options);
 }
 
-void add_console(http1::Server& server, World& world, const replica::Replica& node,
-                 const std::shared_ptr<browse::Store>& store, const Options& options) {
-  Site site = site_of(world, node);
-  site.store = store;
-  add_page(server, world, site, options);
-}
-
 }  // namespace plumbline::console

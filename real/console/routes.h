@@ -27,9 +27,4 @@ Site site_of(World& world, const replica::Replica& node);
 // REQUIRES: the server belongs to the node.
 void serve_site(http1::Server& server, World& world, const Site& site, const Options& options);
 
-// Serves the page and its interface under /kv-store. Without a store, that has only the cluster.
-// REQUIRES: the server belongs to the node.
-void add_console(http1::Server& server, World& world, const replica::Replica& node,
-                 const std::shared_ptr<browse::Store>& store, const Options& options);
-
 }  // namespace plumbline::console

@@ -3,7 +3,7 @@
 plumbline_sources(sources)
 set(own ${sources})
 string(CONCAT own_files "/(main|allocator|bin_options|bin_scenario|server_options|cmd_maelstrom|"
-  "cmd_crash|run_option|cmd_new|cmd_model_check|model_plants)\\.cc$")
+  "subject_options|cmd_crash|run_option|cmd_new|cmd_model_check|model_plants)\\.cc$")
 list(FILTER own INCLUDE REGEX ${own_files})
 list(FILTER sources EXCLUDE REGEX ${own_files})
 find_package(SQLite3 REQUIRED)

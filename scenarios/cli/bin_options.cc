@@ -9,13 +9,16 @@
 #include <vector>
 
 #include "scenarios/cli/shared_options.h"
+#include "scenarios/cli/subject_options.h"
 #include "scenarios/programs/setup.h"
 
 namespace plumbline::cli {
 
 void add_shared_bin_options(CLI::App& command, BinArguments& given) {
   const auto adopt = [bin = command.get_option("--bin")](CLI::Option* option) {
-    return (bin->get_required() ? option : option->needs(bin))->group(kBinOptionsGroup);
+    if (!bin->get_required() && !scenarios::kScriptSubject.takes(option->get_name()))
+      option->needs(bin);
+    return option->group(kBinOptionsGroup);
   };
   const auto add = [&](const std::string& name, auto& value, const char* help) {
     return adopt(command.add_option(name, value, help))->capture_default_str();
@@ -66,7 +69,7 @@ void add_shared_bin_options(CLI::App& command, BinArguments& given) {
       ->check(CLI::IsMember(shapes));
 }
 
-Program::MakeScenario add_bin_options(CLI::App& sim) {
+Program::MakeSuite add_bin_options(CLI::App& sim) {
   const auto given = std::make_shared<BinArguments>();
   CLI::Option* const bin = sim.add_option("--bin", given->bin,
                                           "a node that speaks Maelstrom's protocol; words after -- "
@@ -76,7 +79,7 @@ Program::MakeScenario add_bin_options(CLI::App& sim) {
   bin->needs("--workload");
   // Every run keeps what these flags of Maelstrom ask for.
   sim.add_flag("--log-stderr,--log-net-send,--log-net-recv")->group("")->needs(bin);
-  return [given](const std::vector<std::string>& words) { return scenario_of(*given, words); };
+  return [given](const std::vector<std::string>& words) { return suite_of_node(*given, words); };
 }
 
 }  // namespace plumbline::cli

@@ -173,8 +173,7 @@ Result<BinArguments> with_parsed_values(BinArguments arguments) {
 
 }  // namespace
 
-Result<scenarios::Scenario> scenario_of(const BinArguments& given,
-                                        const std::vector<std::string>& words) {
+Result<Suite> suite_of_node(const BinArguments& given, const std::vector<std::string>& words) {
   const Result<BinArguments> parsed = with_parsed_values(given);
   if (!parsed) return parsed.error();
   const BinArguments& arguments = *parsed;
@@ -184,7 +183,7 @@ Result<scenarios::Scenario> scenario_of(const BinArguments& given,
   if (!program) return program.error();
   scenarios::Scenario scenario;
   scenario.name = arguments.workload;
-  scenario.system = "program";
+  scenario.system = scenarios::kMaelstromSubject.system;
   scenario.program = *program;
   scenario.workloads = {*workload};
   scenario.cluster.nodes = arguments.nodes;
@@ -197,7 +196,7 @@ Result<scenarios::Scenario> scenario_of(const BinArguments& given,
   if (const std::string misfit = programs::misfit_of_names(scenario); !misfit.empty())
     return refuse_option("--nodes: " + misfit);
   if (const Status added = add_faults(arguments, scenario); !added) return added.error();
-  return scenario;
+  return Suite{scenario};
 }
 
 }  // namespace plumbline::cli

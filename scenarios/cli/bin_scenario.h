@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "nodes/base/result.h"
-#include "scenarios/spec/scenario.h"
+#include "scenarios/cli/commands.h"
+#include "scenarios/spec/subject.h"
 
 namespace plumbline::cli {
 
@@ -18,7 +18,7 @@ struct BinArguments {
   std::string workload;
   scenarios::ProgramSpec program;
   std::int64_t nodes = 3;
-  std::int64_t seconds = 20;
+  std::int64_t seconds = scenarios::kMaelstromSubject.seconds;
   double rate = 10;
   std::string concurrency = "2n";
   std::int64_t keys = 3;
@@ -33,7 +33,6 @@ struct BinArguments {
 };
 
 // `words` are the arguments for the node. Errors: kInvalid, with the option that is wrong.
-Result<scenarios::Scenario> scenario_of(const BinArguments& given,
-                                        const std::vector<std::string>& words);
+Result<Suite> suite_of_node(const BinArguments& given, const std::vector<std::string>& words);
 
 }  // namespace plumbline::cli

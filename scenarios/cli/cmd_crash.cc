@@ -4,10 +4,10 @@
 #include <string>
 
 #include "scenarios/cli/commands.h"
-#include "scenarios/cli/run_option.h"
-#include "scenarios/cli/server_options.h"
 #include "scenarios/cli/shared_options.h"
+#include "scenarios/cli/subject_options.h"
 #include "scenarios/commands/command_system.h"
+#include "scenarios/spec/subject.h"
 
 namespace plumbline::cli {
 namespace {
@@ -18,10 +18,10 @@ struct CrashArguments {
   std::string check;
   std::string file_system = "linux";
   bool fails_calls = false;
-  std::int64_t seconds = kCommandSeconds;
+  std::int64_t seconds = scenarios::kCommandSubject.seconds;
 };
 
-Result<scenarios::Scenario> scenario_of(const CrashArguments& given) {
+Result<Suite> suite_of_crash(const CrashArguments& given) {
   if (given.run.empty() || given.check.empty()) {
     return Error{Errc::kInvalid, std::string(given.run.empty() ? "--run" : "--check") +
                                      " is required; give --run with --check, or --server"};
@@ -32,7 +32,7 @@ Result<scenarios::Scenario> scenario_of(const CrashArguments& given) {
   spec.check = given.check;
   spec.crash = {.fails_calls = given.fails_calls};
   if (given.file_system == "posix") scenario.disk.file_system = scenarios::FileSystem::kPosix;
-  return scenario;
+  return Suite{scenario};
 }
 
 }  // namespace
@@ -65,9 +65,9 @@ void add_crash(CLI::App& app, Program& program) {
       ->capture_default_str();
   const auto of_server = add_crashed_server_options(*command);
   command->get_option("--server")->excludes("--run", "--check", "--setup");
-  make_front_of_crash(*command, program, [=]() -> Result<scenarios::Scenario> {
-    if (command->count("--server") == 0) return scenario_of(*given);
-    if (!given->fails_calls) return of_server();
+  make_front_of_crash(*command, program, [=](const auto& words) -> Result<Suite> {
+    if (command->count("--server") == 0) return suite_of_crash(*given);
+    if (!given->fails_calls) return of_server(words);
     return Error{Errc::kInvalid,
                  "--fail-calls is not possible with --server; use sim --server --faults "
                  "disk-write-error,disk-sync-error,disk-full,power-loss"};

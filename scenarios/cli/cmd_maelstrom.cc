@@ -54,8 +54,8 @@ Result<std::vector<std::string>> node_values_of(const MaelstromArguments& given)
                "--nodes-file " + given.names_file + " has no name; write one in each line"};
 }
 
-Result<scenarios::Scenario> maelstrom_scenario(const MaelstromArguments& given,
-                                               const std::vector<std::string>& words) {
+Result<Suite> maelstrom_suite(const MaelstromArguments& given,
+                              const std::vector<std::string>& words) {
   const auto nodes = node_values_of(given);
   if (!nodes) return nodes.error();
   BinArguments bin = given.bin;
@@ -72,7 +72,7 @@ Result<scenarios::Scenario> maelstrom_scenario(const MaelstromArguments& given,
                " begins with a dash, so it is an argument for the node; for an option, type two "
                "hyphens");
   }
-  return scenario_of(bin, words);
+  return suite_of_node(bin, words);
 }
 
 void add_maelstrom_options(CLI::App& test, MaelstromArguments& given) {
@@ -133,7 +133,7 @@ void add_maelstrom(CLI::App& app, Program& program) {
       maelstrom->add_subcommand("test", "Test a node with the options and defaults of Maelstrom");
   make_front_of_sim(*test, program, [given](CLI::App& command) {
     add_maelstrom_options(command, *given);
-    return [given](const auto& words) { return maelstrom_scenario(*given, words); };
+    return [given](const auto& words) { return maelstrom_suite(*given, words); };
   });
   maelstrom->callback([test, given, &program] {
     print_logs(*test, program, workload_for_nodes(given->bin.workload));

@@ -308,7 +308,7 @@ Exit RealJob::run(const FaultDemands& demands, std::string& results) {
 }
 
 Status check_setup(RealSetup& setup, const scenarios::System& system, const Scenario& scenario) {
-  if (scenario.program)
+  if (scenario.subject().is_foreign)
     return Error{Errc::kInvalid, scenario.name + " has a program, which only sim can run"};
   if (!setup.launch.empty() && !system.speaks_etcd) {
     return Error{Errc::kInvalid, "--launch starts servers of etcd's API, but " + scenario.name +

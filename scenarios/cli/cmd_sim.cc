@@ -35,6 +35,7 @@
 #include "scenarios/explore/suite_probes.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
+#include "scenarios/spec/subject.h"
 
 namespace plumbline::cli {
 namespace {
@@ -44,14 +45,10 @@ using scenarios::Campaign;
 using scenarios::CampaignOptions;
 using scenarios::CampaignProgress;
 
-constexpr std::uint64_t kSeedsByDefault = 1000;
 // Few, because `sim` without arguments is the first command of a new user.
 constexpr std::uint64_t kSeedsPerStore = 15;
-constexpr const char* kSeedsWithBin = "20";
-constexpr std::uint64_t kRepeatedPercentOfPrograms = 10;
 // The second run of a crash point repeats the whole work too.
 constexpr std::uint64_t kRepeatedPercentOfCrashes = 1;
-constexpr const char* kAllCrashSeeds = "1000000000";
 constexpr std::uint64_t kCrashSecondsByDefault = 300;
 
 struct SimArguments {
@@ -71,14 +68,13 @@ struct SimArguments {
   std::string search = "plain";
   std::string regressions;
   bool reuses_results = true;
+  bool runs_all_cases = false;  // of crash points, in place of seeds
   ReportArguments report;
 };
 
 bool tests_all_stores(const Program& program, const SimArguments& arguments) {
   return arguments.scenarios.empty() && !program.store_suites.empty();
 }
-
-bool has_program(const scenarios::Scenario& scenario) { return scenario.program.has_value(); }
 
 // Most plants can only be found in the suite that they name.
 SimArguments with_suite_of_plant(const Program& program, SimArguments arguments) {
@@ -118,6 +114,8 @@ std::string base_of(const std::string& text) {
 
 Status choose_seeds(const Program& program, const SimArguments& arguments,
                     CampaignOptions& options) {
+  options.runs_all_cases = arguments.runs_all_cases;
+  if (options.runs_all_cases) return {};
   if (!arguments.seed.empty()) {
     const Result<std::uint64_t> seed = scenarios::parse_seed(arguments.seed);
     if (!seed) return seed.error();
@@ -127,7 +125,7 @@ Status choose_seeds(const Program& program, const SimArguments& arguments,
   }
   const std::uint64_t by_default = tests_all_stores(program, arguments)
                                        ? kSeedsPerStore * program.store_suites.size()
-                                       : kSeedsByDefault;
+                                       : scenarios::kStoreSubject.seeds;
   const Result<scenarios::SeedRange> range =
       scenarios::parse_seed_range(arguments.seeds.value_or(std::to_string(by_default)));
   if (!range) return range.error();
@@ -193,9 +191,11 @@ Status to_options(const Program& program, const SimArguments& arguments,
   options.pool.jobs = std::max(1U, arguments.jobs);
   if (const Status seeds = choose_seeds(program, arguments, options); !seeds) return seeds;
   if (const Status chosen = choose_scenarios(program, paths, options); !chosen) return chosen;
-  if (!arguments.names_determinism && std::ranges::any_of(options.suite, has_program))
+  if (arguments.names_determinism) return {};
+  for (const scenarios::Scenario& one : options.suite)
     options.determinism_percent =
-        options.has_crash_points() ? kRepeatedPercentOfCrashes : kRepeatedPercentOfPrograms;
+        std::max(options.determinism_percent, one.subject().repeated_percent);
+  if (options.has_crash_points()) options.determinism_percent = kRepeatedPercentOfCrashes;
   return {};
 }
 
@@ -210,7 +210,7 @@ void add_scenario(const scenarios::Scenario& scenario, const std::string& path,
     record.local_scenarios.insert(scenario.name);
   known = hash;
   record.scenarios[scenario.name] = file;
-  if (scenario.program) record.programs[scenario.name] = scenarios::to_json(scenario);
+  if (scenario.subject().is_foreign) record.programs[scenario.name] = scenarios::to_json(scenario);
 }
 
 reports::CampaignRecord campaign_record(const Program& program, const SimArguments& arguments,
@@ -233,19 +233,19 @@ reports::CampaignRecord campaign_record(const Program& program, const SimArgumen
     const scenarios::Scenario& scenario = job.request.scenario;
     record.scenario_hashes.emplace(scenario.name, scenarios::scenario_hash_text(scenario));
   }
-  record.id = arguments.seeds == kAllCrashSeeds
-                  ? "the crash points"
-                  : "the " + reports::counted(options.count, "seed") + " from " +
-                        scenarios::seed_text(options.first_seed);
+  record.id = options.runs_all_cases ? "the crash points"
+                                     : "the " + reports::counted(options.count, "seed") + " from " +
+                                           scenarios::seed_text(options.first_seed);
   record.id += " (suite " + hex16(hash).substr(0, 8) + ")";
   // A sample of all stores, or one seed of a suite, does not ask for each scenario.
-  if (!tests_all_stores(program, arguments) && options.count > 0 &&
+  if (!tests_all_stores(program, arguments) && (options.runs_all_cases || options.count > 0) &&
       (arguments.seed.empty() || options.suite.size() == 1)) {
     for (const scenarios::Scenario& one : options.suite)
       record.demands[one.name] =
           arguments.names_faults ? demanded_faults(one) : std::vector<reports::NamedFault>();
   }
-  if (std::ranges::all_of(options.suite, has_program)) {
+  const auto is_foreign = [](const scenarios::Scenario& one) { return one.subject().is_foreign; };
+  if (std::ranges::all_of(options.suite, is_foreign)) {
     for (const scenarios::Scenario& one : options.suite) {
       for (const std::string& name : one.probes) record.probes.push_back({name, true});
     }
@@ -390,7 +390,8 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
 
 // The scenarios become files, which reports can name and users can edit.
 Exit run_made_suite(const Program& program, SimArguments arguments,
-                    const Result<std::vector<scenarios::Scenario>>& suite) {
+                    const Program::MakeSuite& make) {
+  const Result<Suite> suite = make(arguments.scenarios);
   if (!suite) {
     complain(suite.error().detail);
     return Exit::kUsage;
@@ -409,15 +410,8 @@ Exit run_made_suite(const Program& program, SimArguments arguments,
     }
     arguments.scenarios.push_back(file);
   }
-  if (!arguments.seeds) arguments.seeds = kSeedsWithBin;
+  if (!arguments.seeds) arguments.seeds = std::to_string(suite->front().subject().seeds);
   return run_sim(program, arguments);
-}
-
-Exit run_bin(const Program& program, const SimArguments& arguments,
-             const Program::MakeScenario& make) {
-  const Result<scenarios::Scenario> scenario = make(arguments.scenarios);
-  return scenario ? run_made_suite(program, arguments, std::vector{*scenario})
-                  : run_made_suite(program, arguments, scenario.error());
 }
 
 void add_choice_of_seeds(CLI::App* command, SimArguments* arguments,
@@ -482,7 +476,7 @@ void add_campaign_options(CLI::App* command, const Program& program, SimArgument
 }  // namespace
 
 void make_front_of_sim(CLI::App& command, Program& program,
-                       const std::function<Program::MakeScenario(CLI::App&)>& add_options) {
+                       const std::function<Program::MakeSuite(CLI::App&)>& add_options) {
   auto arguments = std::make_shared<SimArguments>();
   arguments->seeds = "1";
   arguments->max_failures = 1;
@@ -498,14 +492,13 @@ void make_front_of_sim(CLI::App& command, Program& program,
       out->add_result("out/" +
                       workload_for_nodes(command.get_option("--workload")->as<std::string>()))
           ->run_callback();
-    program.exit = run_bin(program, *arguments, make);
+    program.exit = run_made_suite(program, *arguments, make);
   });
 }
 
-void make_front_of_crash(CLI::App& command, Program& program,
-                         const std::function<Result<scenarios::Scenario>()>& make_scenario) {
+void make_front_of_crash(CLI::App& command, Program& program, const Program::MakeSuite& make) {
   auto arguments = std::make_shared<SimArguments>();
-  arguments->seeds = kAllCrashSeeds;
+  arguments->runs_all_cases = true;
   arguments->time_budget = kCrashSecondsByDefault;
   arguments->out = "out/crash";
   add_limits_of_campaign(&command, arguments.get());
@@ -518,9 +511,8 @@ void make_front_of_crash(CLI::App& command, Program& program,
   // A crash point needs no shrinking, and has no clients that wait.
   for (const char* const idle : {"--explain", "--waits"})
     command.remove_option(command.get_option(idle));
-  command.callback([arguments, make_scenario, &program] {
-    program.exit = run_bin(program, *arguments, [&](const auto&) { return make_scenario(); });
-  });
+  command.callback(
+      [arguments, make, &program] { program.exit = run_made_suite(program, *arguments, make); });
 }
 
 void add_sim(CLI::App& app, Program& program) {
@@ -529,22 +521,20 @@ void add_sim(CLI::App& app, Program& program) {
       "sim", "Simulate a cluster for each seed, with faults, and check the results");
   command->add_option("SCENARIO", arguments->scenarios,
                       std::string("scenario files, or folders of them") +
-                          (program.add_server_options ? ", or a Compose file" : "") +
+                          (program.add_subject_options ? ", or a Compose file" : "") +
                           " (default: " + program.simulated_by_default() + ")");
-  std::string default_seeds = std::to_string(kSeedsByDefault);
+  std::string default_seeds = std::to_string(scenarios::kStoreSubject.seeds);
   if (!program.store_suites.empty())
     default_seeds += "; without SCENARIO " + std::to_string(kSeedsPerStore) + " for each store";
-  if (program.add_bin_options) default_seeds.append("; with --bin or --server ") += kSeedsWithBin;
+  if (program.add_subject_options)
+    default_seeds += "; with --bin or --server " + std::to_string(scenarios::kScriptSubject.seeds);
   add_campaign_options(command, program, arguments.get(), default_seeds);
-  const auto make = program.add_bin_options ? program.add_bin_options(*command) : nullptr;
-  Program::MakeSuite make_suite = [](const auto&) { return std::vector<scenarios::Scenario>(); };
-  if (program.add_server_options) make_suite = program.add_server_options(*command, program);
-  command->callback([arguments, command, make, make_suite, &program] {
+  Program::MakeSuite make = [](const auto&) { return Suite(); };
+  if (program.add_subject_options) make = program.add_subject_options(*command, program);
+  command->callback([arguments, command, make, &program] {
     arguments->names_determinism = command->count("--check-determinism") > 0;
-    arguments->names_faults = make && command->count("--faults") > 0;
-    program.exit = make && command->count("--bin") > 0
-                       ? run_bin(program, *arguments, make)
-                       : run_made_suite(program, *arguments, make_suite(arguments->scenarios));
+    arguments->names_faults = program.add_subject_options && command->count("--faults") > 0;
+    program.exit = run_made_suite(program, *arguments, make);
   });
 }
 

@@ -109,7 +109,8 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
   const bool is_json = arguments.format == "json";
   scenarios::CauseOptions options = arguments.options;
   // Each future of a program replays from the start, so its curves take minutes.
-  if (file->scenario.program && options.records_max == kFutureRecordsMax) options.futures = 0;
+  if (file->scenario.subject().has_processes && options.records_max == kFutureRecordsMax)
+    options.futures = 0;
   Exit exit = Exit::kPassed;
   ChainWriter writer(program, arguments, *file);
   options.directory = writer.directory_to_fill();

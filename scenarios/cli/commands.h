@@ -10,6 +10,8 @@
 
 namespace plumbline::cli {
 
+using Suite = std::vector<scenarios::Scenario>;
+
 // What the commands of one program share.
 struct Program {
   const scenarios::Systems& systems;
@@ -23,16 +25,12 @@ struct Program {
   Exit exit = Exit::kPassed;  // of the command that ran
   // For each store, the suites that `sim` and `replay --seed` use when no scenario is named.
   std::vector<std::vector<std::string>> store_suites;
-  // Adds --bin and its companions to `sim`. If --bin is given, the returned function makes their
-  // scenario; it gets the arguments for the node.
-  using MakeScenario = std::function<Result<scenarios::Scenario>(const std::vector<std::string>&)>;
-  std::function<MakeScenario(CLI::App& sim)> add_bin_options = {};
-  // Likewise for --server and --launch. The function gets the named scenarios, and makes none if
-  // neither option is given.
-  using MakeSuite =
-      std::function<Result<std::vector<scenarios::Scenario>>(const std::vector<std::string>&)>;
-  std::function<MakeSuite(CLI::App& sim, const Program&)> add_server_options = {};
-  // What those two commands then run, for help texts.
+  // Makes the scenarios that options stand for, or none if they name no subject. It gets the other
+  // words of the command line: scenarios, or the arguments of a node.
+  using MakeSuite = std::function<Result<Suite>(const std::vector<std::string>&)>;
+  // Adds --bin, --server and their like to `sim`.
+  std::function<MakeSuite(CLI::App& sim, const Program&)> add_subject_options = {};
+  // What `sim` and `replay --seed` run without a scenario, for help texts.
   std::string simulated_by_default() const {
     return store_suites.empty() ? by_default("default") : "scenarios of all stores";
   }
@@ -48,12 +46,10 @@ void add_format_option(CLI::App& command, std::string& format);
 // Makes the command a `sim --bin` with other options for the program. By default it runs one seed,
 // and stops at the first failure. It reuses no result.
 void make_front_of_sim(CLI::App& command, Program& program,
-                       const std::function<Program::MakeScenario(CLI::App&)>& add_options);
+                       const std::function<Program::MakeSuite(CLI::App&)>& add_options);
 
-// Gives the command the options of a campaign. Its seeds are all cases of the scenario's crash
-// points.
-void make_front_of_crash(CLI::App& command, Program& program,
-                         const std::function<Result<scenarios::Scenario>()>& make_scenario);
+// Gives the command the options of a campaign that checks all cases of the scenario's crash points.
+void make_front_of_crash(CLI::App& command, Program& program, const Program::MakeSuite& make);
 
 // Each adds one subcommand with its options.
 void add_sim(CLI::App& app, Program& program);

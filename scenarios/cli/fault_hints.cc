@@ -35,9 +35,10 @@ std::string hint_about_run(const Program& program, const std::string& folder) {
 std::vector<std::string> hints_about_faults(const Program& program,
                                             const std::vector<scenarios::Scenario>& suite,
                                             const std::string& out) {
-  if (suite.size() != 1 || !suite[0].program || !suite[0].faults.empty()) return {};
+  if (suite.size() != 1 || !suite[0].subject().gets_fault_hints || !suite[0].faults.empty())
+    return {};
   const scenarios::Scenario& scenario = suite[0];
-  if (scenario.has_server() || (scenario.swarm && !scenario.swarm->kinds.empty())) return {};
+  if (scenario.swarm && !scenario.swarm->kinds.empty()) return {};
   const auto summary = reports::read_suite(out + "/results.jsonl", {});
   if (!summary || interrupted()) return {};
   std::vector<reports::Cluster> groups = summary.value().clusters;

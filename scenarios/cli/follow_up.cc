@@ -58,7 +58,8 @@ void adopt_program(const FollowUp& campaign, scenarios::Scenario& saved) {
   program.follows_shell = true;
   if (!campaign.programs.contains(saved.name)) return;
   const auto scenario = scenarios::parse_scenario(campaign.programs.at(saved.name), "");
-  if (!scenario || !scenario->program || scenario->has_server() != saved.has_server()) return;
+  if (!scenario || !scenario->program || scenario->subject().has_hosts != saved.subject().has_hosts)
+    return;
   const scenarios::ProgramSpec now =
       scenarios::in_folder(*scenario->program, scenario->program->folder);
   if (program.shown_as.empty()) program.shown_as = program.folder;
@@ -94,7 +95,9 @@ std::vector<Task> find_tasks(const FollowUp& campaign, const reports::SuiteSumma
     Result<RunFile> run = load_run_argument(campaign.program, folder);
     if (!run || run->is_edited || cluster.first().build != build_id_for(run->scenario)) continue;
     if (run->scenario.has_crash_points()) continue;  // its verdict has the cause already
-    if (run->scenario.program && cluster.verdict == reports::SeedVerdict::kNondeterminism) continue;
+    if (run->scenario.subject().is_foreign &&
+        cluster.verdict == reports::SeedVerdict::kNondeterminism)
+      continue;
     const bool is_known = cluster.status() == "known" || !summary.accepted_until(cluster).empty();
     const bool is_saved = std::ranges::any_of(summary.tracked, [&](const auto& failure) {
       return failure.identity == cluster.key() && can_prove_fix(failure.saved_run);
@@ -203,7 +206,7 @@ void FollowUp::add_results(reports::SuiteSummary& summary) const {
     Result<RunFile> run = scenarios::load_run(folder / "run.json");
     if (!run || run->is_edited) continue;
     // A crash point names its cause, and a shrunk run has fewer losses that do not matter.
-    if (run->scenario.has_server() && !run->scenario.has_crash_points()) {
+    if (run->scenario.subject().has_hosts && !run->scenario.has_crash_points()) {
       const auto trace =
           reports::read_trace(folder / (is_explained(folder) ? "shrunk" : "") / "trace.bin");
       const std::string losses = trace ? reports::lost_writes_text(trace.value()) : "";

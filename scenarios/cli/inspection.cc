@@ -34,7 +34,7 @@ Result<NodeId> find_inspected_node(const std::string& option, const std::string&
                  option +
                      " needs a program under the supervisor, as in a run of --server, --run, or "
                      "--bin without --lockstep; " +
-                     (scenario.program
+                     (scenario.subject().has_processes
                           ? "attach a debugger to the process of a lockstep node"
                           : "for " + scenario.name + ", start the replay itself in a debugger")};
   }
@@ -206,7 +206,7 @@ Status Inspection::prepare(scenarios::RunRequest& request, const std::string& ru
                            const std::string& out, const std::string& until) {
   const scenarios::Scenario& scenario = request.scenario;
   if (!exec_.empty()) {
-    if (scenario.program && !scenario.has_server())
+    if (scenario.subject().has_processes && !scenario.subject().has_hosts)
       return Error{
           Errc::kInvalid,
           "--exec needs a host, which a node of --bin does not have; use --core or --strace"};

@@ -3,11 +3,9 @@
 #include <vector>
 
 #include "nodes/base/quick_build.h"
-#include "scenarios/cli/bin_options.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/doctor.h"
-#include "scenarios/cli/run_option.h"
-#include "scenarios/cli/server_options.h"
+#include "scenarios/cli/subject_options.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/commands/command_system.h"
 #include "scenarios/procedures/system.h"
@@ -61,10 +59,7 @@ int main(int argc, char** argv) {
       return needs;
     });
   };
-  program.add_bin_options = add_bin_options;
-  program.add_server_options = [](CLI::App& sim, const Program& self) {
-    return add_run_option(sim, add_server_options(sim, self));
-  };
+  program.add_subject_options = add_subject_options;
   CLI::App app{"Tests the Plumbline store: simulates clusters with faults and checks the results.",
                "plumbline"};
   for (const auto add : {add_sim,    add_crash,       add_replay,      add_shrink,  add_why,

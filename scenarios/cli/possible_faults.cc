@@ -82,8 +82,8 @@ std::set<FaultKind> named_kinds(const Scenario& scenario) {
 std::vector<reports::NamedFault> demanded_faults(const Scenario& scenario) {
   using enum FaultKind;
   std::set<FaultKind> kinds = named_kinds(scenario);
-  if (scenario.has_server() && !scenario.program->server->own_faults.empty()) kinds.insert(kOwn);
-  const bool spares = scenario.has_server() && !scenario.program->server->spared.empty();
+  if (!scenario.on_hosts().own_faults.empty()) kinds.insert(kOwn);
+  const bool spares = !scenario.on_hosts().spared.empty();
   const bool alternates = scenario.program && scenario.program->fault_interval_ms;
   std::vector<reports::NamedFault> faults;
   for (const FaultKind kind : kinds) {
@@ -116,7 +116,7 @@ Status check_simulated_faults(const scenarios::Systems& systems, const Scenario&
       return refuse_faults(scenario, "without an unchanged server", {FaultKind::kCrashAtCall},
                            "it needs sim --server");
     }
-    if (scenario.has_server() && !kinds.empty())
+    if (scenario.subject().has_hosts && !kinds.empty())
       return refuse_faults(scenario, "with this server", kinds,
                            "remove them, or see in any-server.md which functions they need");
     if (!std::ranges::all_of(kinds, scenarios::is_simulated))

@@ -83,7 +83,7 @@ std::string RealSetup::name_among_servers(const std::string& out, const std::str
 std::optional<scenarios::RunFile> RealSetup::adopt_simulated_run(const std::string& run) {
   std::error_code unknown;
   auto file = scenarios::load_run(fs::is_directory(run, unknown) ? run + "/run.json" : run);
-  if (!file || !file->scenario.has_server()) return std::nullopt;
+  if (!file || !file->scenario.subject().has_hosts) return std::nullopt;
   scenarios::Scenario& scenario = file->scenario;
   const scenarios::ProgramSpec program =
       scenarios::in_folder(*scenario.program, scenarios::choose_folder(*scenario.program, run));

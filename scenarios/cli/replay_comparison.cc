@@ -68,15 +68,15 @@ ReplayComparison compare_traces(const std::string& run, const scenarios::RunFile
   };
   if (file.is_edited) return with("; the run was changed after it was recorded");
   if (file.trace_hash.empty()) return with(fmt::format(", {} events", result.events));
-  const bool has_program = file.scenario.program.has_value();
+  const bool is_foreign = file.scenario.subject().is_foreign;
   if (file.trace_hash == hash) {
-    if (has_program && file.logs.empty())
+    if (is_foreign && file.logs.empty())
       return with(", as recorded; the record lacks the programs' output");
     found.other_logs = logs_that_differ(file.logs, scenarios::log_hashes(result.logs));
     found.is_identical = found.other_logs.empty();
     if (found.is_identical) return with(", identical to the recorded run");
   }
-  const std::string inputs = has_program ? recorded_inputs(run) : "";
+  const std::string inputs = is_foreign ? recorded_inputs(run) : "";
   // A run of 0.5.0 has other names for its inputs, and its build differs anyway.
   if (!file.logs.empty())
     found.changes = changed_inputs(inputs, scenarios::inputs_text(result.inputs));
@@ -89,7 +89,7 @@ ReplayComparison compare_traces(const std::string& run, const scenarios::RunFile
       (since.empty() && file.build != build_id_for(file.scenario)))
     return with(recorded + " by another build (" + file.build + ")" + since);
   if (!since.empty()) return with(recorded + since);
-  if (has_program &&
+  if (is_foreign &&
       (inputs.empty() || !result.has_all_inputs || scenarios::has_secret(result.inputs)))
     return with(recorded + ", and not all its inputs are known; one may have changed");
   found.is_nondeterministic = true;

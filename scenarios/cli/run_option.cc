@@ -1,13 +1,14 @@
-#include "scenarios/cli/run_option.h"
+// The option `sim --run`, and the scenario that it stands for.
 
 #include <algorithm>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "nodes/base/for_terminal.h"
+#include "scenarios/cli/subject_options.h"
 #include "scenarios/commands/command_system.h"
+#include "scenarios/spec/subject.h"
 
 namespace plumbline::cli {
 namespace {
@@ -16,17 +17,12 @@ using scenarios::Scenario;
 
 constexpr std::int64_t kStepsPerSecond = 12'000;
 
-Result<std::vector<Scenario>> suite_of(const CLI::App& sim, const std::string& line) {
-  for (const std::string name : {"--workload", "--nodes", "--rate", "--clients", "--keys",
-                                 "--level", "--fault-interval", "--file-system"}) {
-    if (sim.count(name) > 0)
-      return Error{Errc::kInvalid, name + " has no meaning with --run; remove it"};
-  }
-  std::int64_t seconds = kCommandSeconds;
-  if (sim.count("--time") > 0) sim.get_option("--time")->results(seconds);
+Result<Suite> suite_of_command(const CLI::App& sim, const std::string& line) {
+  std::int64_t seconds = scenarios::kCommandSubject.seconds;
+  read_option(sim, "--time", seconds);
   Scenario scenario = commands::command_scenario("run", line, seconds);
   std::vector<std::string> faults = {"preempt"};
-  if (sim.count("--faults") > 0) sim.get_option("--faults")->results(faults);
+  read_option(sim, "--faults", faults);
   if (faults == std::vector<std::string>{"none"}) return std::vector{scenario};
   if (faults != std::vector<std::string>{"preempt"})
     return Error{Errc::kInvalid,
@@ -51,16 +47,14 @@ CLI::Validator is_shell_line() {
   return {find_problem, ""};
 }
 
-Program::MakeSuite add_run_option(CLI::App& sim, Program::MakeSuite others) {
+Program::MakeSuite add_run_option(CLI::App& sim) {
   const auto line = std::make_shared<std::string>();
   sim.add_option("--run", *line,
                  "shell command of a test program, which runs under seeded schedules of its "
                  "threads, and fails by its exit status")
       ->check(is_shell_line())
       ->excludes("--bin", "--server", "--launch", "--plant", "SCENARIO");
-  return [&sim, line, others = std::move(others)](const std::vector<std::string>& paths) {
-    return line->empty() ? others(paths) : suite_of(sim, *line);
-  };
+  return [&sim, line](const auto&) { return suite_of_command(sim, *line); };
 }
 
 }  // namespace plumbline::cli

@@ -1,7 +1,5 @@
 // The options of `sim` for unchanged servers, and the scenarios that they stand for.
 
-#include "scenarios/cli/server_options.h"
-
 #include <algorithm>
 #include <filesystem>
 #include <memory>
@@ -13,12 +11,14 @@
 #include "scenarios/cli/bin_scenario.h"
 #include "scenarios/cli/server_scenario.h"
 #include "scenarios/cli/shared_options.h"
+#include "scenarios/cli/subject_options.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/compose/config.h"
 #include "scenarios/run/checkout.h"
 #include "scenarios/run/preflight.h"
 #include "scenarios/servers/prepared_server.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/spec/subject.h"
 #include "scenarios/workload/generated_client.h"
 #include "scenarios/workload/timetable.h"
 
@@ -29,9 +29,6 @@ using scenarios::Scenario;
 
 constexpr const char* kServerGroup = "An unchanged server";
 constexpr const char* kLaunchSuite = "examples/servers/etcd-api";
-// They take the place of a scenario.
-constexpr const char* kSharedWithBin[] = {"--workload", "--nodes", "--time",   "--rate",
-                                          "--clients",  "--keys",  "--faults", "--fault-interval"};
 // A simulated operation costs far more than a real one, so the clients pause longer.
 constexpr std::int64_t kSlowerClients = 8;
 // A server that has reserved its space, or that only serves from memory, may never meet an error.
@@ -42,9 +39,8 @@ struct ServerArguments {
   std::string launch;
   std::string level;
   std::string file_system;
-  bool is_compose = false;  // `script` is such a file
   bool may_lose_writes = false;
-  std::int64_t seconds = 20;
+  std::int64_t seconds = scenarios::kScriptSubject.seconds;
   ServerRun run;
 };
 
@@ -56,7 +52,7 @@ scenarios::ProgramSpec server_program(const ServerArguments& given) {
   if (!given.level.empty()) program.levels = {given.level};
   program.server = {.is_launched = !given.launch.empty(),
                     .may_lose_writes = given.may_lose_writes,
-                    .is_compose = given.is_compose};
+                    .is_compose = !given.script.empty() && compose::is_compose_file(given.script)};
   return program;
 }
 
@@ -75,10 +71,7 @@ std::string name_with_server(const ServerArguments& given, const std::string& na
 
 // They are bound to the arguments of --bin.
 Status read_shared_options(const CLI::App& sim, ServerArguments& given) {
-  const auto read = [&](const char* name, auto& value) {
-    if (sim.count(name) > 0) sim.get_option(name)->results(value);
-    return sim.count(name) > 0;
-  };
+  const auto read = [&](const char* name, auto& value) { return read_option(sim, name, value); };
   ServerRun& run = given.run;
   run.names_workload = read("--workload", run.workload);
   run.names_faults = read("--faults", run.faults);
@@ -96,11 +89,12 @@ Status read_shared_options(const CLI::App& sim, ServerArguments& given) {
   return read("--nodes", nodes) ? run.set_nodes(nodes, kBinNodesMax) : Status();
 }
 
-Result<std::vector<Scenario>> suite_of_options(ServerArguments given) {
-  Scenario bare{.system = servers::kScriptSystem, .program = server_program(given)};
+Result<Suite> suite_of_options(ServerArguments given) {
+  Scenario bare{.system = scenarios::kScriptSubject.system, .program = server_program(given)};
   const Result<servers::PreparedServer> server = servers::read_server(bare);
   if (!server)
-    return Error{Errc::kInvalid, (given.is_compose ? "" : "--server ") + server.error().detail};
+    return Error{Errc::kInvalid,
+                 (bare.subject().has_images ? "" : "--server ") + server.error().detail};
   given.run.complete(server->file, 0);
   Result<ServerRun::Plan> plan = given.run.plan(server->file, given.seconds);
   if (!plan) return plan.error();
@@ -130,15 +124,15 @@ Result<std::vector<Scenario>> suite_of_options(ServerArguments given) {
   return std::vector{scenario};
 }
 
-Result<std::vector<Scenario>> suite_of_files(const Program& program, const ServerArguments& given,
-                                             std::vector<std::string> paths) {
+Result<Suite> suite_of_files(const Program& program, const ServerArguments& given,
+                             std::vector<std::string> paths) {
   if (paths.empty())
     paths = {find_in_tree(kLaunchSuite).empty() ? kLaunchSuite : find_in_tree(kLaunchSuite)};
   std::vector<Scenario> suite;
   for (const std::string& path : suite_paths(program, paths, "")) {
     Result<Scenario> scenario = scenarios::load_scenario(path);
     if (!scenario) return scenario.error();
-    if (scenario->system.empty()) scenario->system = servers::kScriptSystem;
+    if (scenario->system.empty()) scenario->system = scenarios::kScriptSubject.system;
     const auto speaks_etcd = [&](const scenarios::System& one) {
       return one.speaks_etcd && one.name == scenario->system;
     };
@@ -166,10 +160,10 @@ Status check_printable(const ServerArguments& given) {
   return Error{Errc::kInvalid, for_terminal(all) + " is not printable UTF-8; use another name"};
 }
 
-Result<Scenario> scenario_of_crash_points(const CLI::App& crash, ServerArguments given) {
+Result<Suite> suite_of_crash_points(const CLI::App& crash, ServerArguments given) {
   if (const Status good = check_printable(given); !good) return good.error();
   crash.get_option("--file-system")->results(given.file_system);
-  if (crash.count("--time") > 0) crash.get_option("--time")->results(given.seconds);
+  read_option(crash, "--time", given.seconds);
   if (compose::is_compose_file(given.script))
     return Error{
         Errc::kInvalid,
@@ -179,9 +173,9 @@ Result<Scenario> scenario_of_crash_points(const CLI::App& crash, ServerArguments
   given.run.names_nodes = crash.count("--nodes") > 0;
   given.run.faults.clear();
   given.run.names_faults = true;
-  const Result<std::vector<Scenario>> suite = suite_of_options(given);
-  if (!suite) return suite.error();
-  Scenario scenario = suite->front();
+  Result<Suite> suite = suite_of_options(given);
+  if (!suite) return suite;
+  Scenario& scenario = suite->front();
   scenario.program->server->pacing.reset();
   scenario.program->server->crash.emplace();
   scenario.options[scenarios::kReadersOption] = 0;
@@ -190,37 +184,22 @@ Result<Scenario> scenario_of_crash_points(const CLI::App& crash, ServerArguments
   scenario.network = {.latency_us = 50, .slow_ppm = 0};
   scenario.disk.write_us = 50;
   scenario.disk.sync_us = 10'000;
-  return scenario;
+  return suite;
 }
 
-Result<std::vector<Scenario>> suite_of(const CLI::App& sim, const Program& program,
-                                       ServerArguments given, std::vector<std::string> paths) {
-  if (sim.count("--server") + sim.count("--launch") == 0 &&
-      std::ranges::any_of(paths, compose::is_compose_file)) {
+Result<Suite> suite_of_server(const CLI::App& sim, const Program& program, ServerArguments given,
+                              std::vector<std::string> paths) {
+  if (sim.count("--server") + sim.count("--launch") == 0) {
     if (paths.size() > 1)
       return Error{Errc::kInvalid,
                    "name only one Compose file, and no scenario beside it; `docker compose config "
                    "--format json` merges several"};
     given.script = std::exchange(paths, {}).front();
   }
-  given.is_compose = !given.script.empty() && compose::is_compose_file(given.script);
-  const bool has_options = (given.is_compose || sim.count("--server") > 0) && paths.empty();
-  for (const std::string name : kSharedWithBin) {
-    if (sim.count(name) > 0 && !has_options)
-      return Error{Errc::kInvalid, name + " requires --bin, or --server without a SCENARIO"};
-  }
-  if (sim.count("--fault-length") > 0 && !has_options)
-    return Error{Errc::kInvalid,
-                 "--fault-length requires a Compose file, or --server without a SCENARIO"};
-  if (sim.count("--level") > 0 && sim.count("--server") == 0)
-    return Error{Errc::kInvalid, "--level requires --bin or --server"};
-  if (sim.count("--server") + sim.count("--launch") == 0 && !given.is_compose) {
-    if (given.file_system.empty()) return std::vector<Scenario>();
-    return Error{Errc::kInvalid, "--file-system requires --server or --launch"};
-  }
   std::ranges::replace(given.launch, '\n', ' ');
   if (const Status good = check_printable(given); !good) return good.error();
   if (const Status read = read_shared_options(sim, given); !read) return read.error();
+  const bool has_options = sim.count("--launch") == 0 && paths.empty();
   return has_options ? suite_of_options(given) : suite_of_files(program, given, paths);
 }
 
@@ -228,9 +207,6 @@ Result<std::vector<Scenario>> suite_of(const CLI::App& sim, const Program& progr
 
 Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
   const auto given = std::make_shared<ServerArguments>();
-  for (const char* const name : kSharedWithBin)
-    sim.get_option(name)->remove_needs(sim.get_option("--bin"));
-  sim.get_option("--level")->remove_needs(sim.get_option("--bin"));
   // The defaults of servers are the same, except for these.
   for (const auto& [name, of_servers] :
        {std::pair("--workload", "register"),
@@ -258,19 +234,15 @@ Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
                  "what a loss of power may leave: what ext4 or XFS can, or all that POSIX allows")
       ->check(CLI::IsMember({"linux", "posix"}))
       ->default_str("linux");
-  given->run.add_finer_options(sim);
-  // A Compose file stands where a scenario does.
-  sim.get_option("--fault-length")->remove_needs(sim.get_option("--server"));
-  sim.get_option("--fault-length")->remove_excludes(sim.get_option("SCENARIO"));
-  sim.get_option("SCENARIO")->remove_excludes(sim.get_option("--fault-length"));
+  given->run.add_fault_length(sim);
   add_loss_option(sim, given->may_lose_writes);
   sim.option_defaults()->group(usual_group);
   return [&sim, &program, given](const std::vector<std::string>& paths) {
-    return suite_of(sim, program, *given, paths);
+    return suite_of_server(sim, program, *given, paths);
   };
 }
 
-std::function<Result<Scenario>()> add_crashed_server_options(CLI::App& crash) {
+Program::MakeSuite add_crashed_server_options(CLI::App& crash) {
   // Each disk repeats the run up to its point, so that run is small.
   const auto given = std::make_shared<ServerArguments>(
       ServerArguments{.seconds = 1, .run = {.nodes = 1, .rate = 20, .client_count = "2"}});
@@ -293,7 +265,7 @@ std::function<Result<Scenario>()> add_crashed_server_options(CLI::App& crash) {
       ->default_str("20");
   add_promise_options(crash, given->level, given->may_lose_writes);
   crash.option_defaults()->group(usual_group);
-  return [&crash, given] { return scenario_of_crash_points(crash, *given); };
+  return [&crash, given](const auto&) { return suite_of_crash_points(crash, *given); };
 }
 
 }  // namespace plumbline::cli

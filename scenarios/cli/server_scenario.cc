@@ -13,6 +13,7 @@
 #include "scenarios/explore/episodes.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/spec/subject.h"
 #include "scenarios/workload/generated_client.h"
 #include "scenarios/workload/generators.h"
 #include "scenarios/workload/timetable.h"
@@ -183,12 +184,14 @@ void ServerRun::add_options(CLI::App& command) {
                                "use sim --server");
   };
   command.add_option_function<std::string>("--file-system", refuse_file_system)->group("");
-  add_finer_options(command);
+  add_fault_length(command)->needs("--server")->excludes("SCENARIO");
 }
 
-void ServerRun::add_finer_options(CLI::App& command) {
-  in_place_of_scenario(command.add_option("--fault-length", fault_length,
-                                          "seconds that a fault lasts, or a range A..B"))
+CLI::Option* ServerRun::add_fault_length(CLI::App& command) {
+  return command
+      .add_option(
+          "--fault-length", fault_length,
+          "with --server, in place of SCENARIO: seconds that a fault lasts, or a range A..B")
       ->default_str("up to 7");
 }
 
@@ -221,7 +224,7 @@ Result<ServerRun::Plan> ServerRun::plan(const harness::ServerFile& file,
   const harness::Declarations& declared = file.declared();
   const std::int64_t ms = (seconds == 0 ? kDefaultSeconds : seconds) * 1000;
   Scenario scenario;
-  scenario.name = scenario.system = "server";
+  scenario.name = scenario.system = scenarios::kScriptSubject.system;
   scenario.quiet_ms =
       whole_ms(declared.recover_within.value_or(std::max(kRecovery, declared.start_within)));
   scenario.duration_ms = ms + scenario.quiet_ms;

@@ -37,8 +37,7 @@ struct ServerRun {
   void set_rate(double given);
 
   void add_options(CLI::App& command);
-  // Only those that `sim` does not have for --bin.
-  void add_finer_options(CLI::App& command);
+  CLI::Option* add_fault_length(CLI::App& command);
   // Replaces the defaults by what the script declares, and by the number of targets, if any.
   void complete(const harness::ServerFile& file, std::size_t targets);
   // With the faults of that seed. `seconds` of 0 stands for the default.

@@ -5,13 +5,13 @@
 #include <algorithm>
 
 #include "reports/text.h"
+#include "scenarios/programs/failures/inspectable.h"
 #include "sim/trace_details.h"
 
 namespace plumbline::cli {
 
 Status StracedCalls::check(const LineFilter& filter, const scenarios::Scenario& scenario) {
-  if (filter.straced_nodes().empty() || (scenario.program && !scenario.program->lockstep))
-    return {};
+  if (filter.straced_nodes().empty() || programs::is_supervised(scenario)) return {};
   return Error{Errc::kInvalid,
                "--strace needs a run of `sim --server`, or of `sim --bin` without --lockstep; " +
                    scenario.name + " has no such program, so use --node for a node's records"};

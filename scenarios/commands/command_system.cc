@@ -9,9 +9,9 @@
 #include "real/inputs/variables.h"
 #include "scenarios/commands/command_cluster.h"
 #include "scenarios/programs/named_variables.h"
-#include "scenarios/programs/trial_start.h"
+#include "scenarios/programs/settle.h"
 #include "scenarios/run/preflight.h"
-#include "scenarios/spec/scenario_file.h"
+#include "scenarios/spec/subject.h"
 
 namespace plumbline::commands {
 namespace {
@@ -20,7 +20,7 @@ using scenarios::Scenario;
 
 // "/path: what", or empty.
 std::string problem_of_command(const Scenario& scenario) {
-  if (!scenario.has_server() || scenario.program->command.size() != 1)
+  if (!scenario.subject().has_hosts || scenario.program->command.size() != 1)
     return "/program: needs the member \"server\", and a command of one line for the shell";
   const scenarios::ServerSpec& spec = *scenario.program->server;
   if (spec.crash.has_value() == spec.check.empty())
@@ -77,7 +77,7 @@ class Commands {
         if (!programs::add_named_variables(candidate, trial.inputs)) return trial;
       }
     };
-    if (Status works = programs::settle_program(program, origin, try_command); !works) {
+    if (Status works = programs::settle_program(scenario, origin, try_command); !works) {
       if (has_failed_run) scenario = as_preflight(scenario);
       return works;
     }
@@ -97,7 +97,7 @@ class Commands {
 
 scenarios::System command_system() {
   const auto commands = std::make_shared<Commands>();
-  scenarios::System system{.name = scenarios::kCommandSystem};
+  scenarios::System system{.name = scenarios::kCommandSubject.system};
   system.description = "a plain command, without clients: crash --run and sim --run";
   system.prepare_program = std::bind_front(&Commands::complete, commands);
   system.make_cluster = [commands](const scenarios::System& self, const Scenario& scenario,
@@ -113,7 +113,7 @@ scenarios::System command_system() {
 
 Scenario command_scenario(std::string name, const std::string& line, std::int64_t seconds) {
   std::error_code error;
-  Scenario scenario{.name = std::move(name), .system = scenarios::kCommandSystem};
+  Scenario scenario{.name = std::move(name), .system = scenarios::kCommandSubject.system};
   scenario.duration_ms = seconds * 1'000;
   scenario.quiet_ms = 0;
   scenario.cluster.nodes = 1;

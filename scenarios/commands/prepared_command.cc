@@ -77,7 +77,7 @@ PreparedCommand::PreparedCommand(const scenarios::Scenario& scenario)
     for (std::string word; words >> word;) hosts_.host_folders.push_back(word);
   }
   if (!spec_.crash) hosts_.environment = with_variables_for_reports(hosts_.environment);
-  inputs_ = programs::settings_of(program);
+  inputs_ = programs::settings_of(scenario_);
 }
 
 sim::Options PreparedCommand::options_for(const std::string& errand) const {

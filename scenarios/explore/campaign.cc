@@ -36,8 +36,8 @@ bool checks_determinism(const CampaignOptions& options, std::uint64_t seed) {
 
 SeedJob job_of_seed(const CampaignOptions& options, std::uint64_t seed) {
   const Scenario& scenario = options.suite[seed % options.suite.size()];
-  const bool is_first_of_program =
-      scenario.program && options.determinism_percent > 0 && seed == options.first_seed;
+  const bool is_first_of_program = scenario.subject().is_foreign &&
+                                   options.determinism_percent > 0 && seed == options.first_seed;
   return {.request = draw_request(*options.systems, scenario, seed),
           .plant = options.plant,
           .out = options.out,
@@ -77,7 +77,7 @@ bool Campaign::draw_crash(std::uint64_t number) {
     points_begun_.insert(seed.drawn->failing_call ? *seed.drawn->failing_call
                                                   : seed.drawn->points.front().calls);
   progress_.points_begun = points_begun_.size();
-  if (!seed.drawn) next_ = job_count();
+  has_last_case_ = !seed.drawn;
   return seed.drawn.has_value();
 }
 
@@ -88,7 +88,8 @@ void Campaign::count_points() {
 }
 
 std::optional<std::pair<std::uint64_t, SeedJob>> Campaign::next_job() {
-  while (next_ < job_count()) {
+  const std::uint64_t jobs = options_.regressions.size() + (options_.guided ? 0 : options_.count);
+  while (!has_last_case_ && (options_.runs_all_cases || next_ < jobs)) {
     const std::uint64_t number = next_++;
     if (options_.has_crash_points() && !draw_crash(number)) break;
     if (!is_mine(number)) continue;
@@ -182,8 +183,8 @@ void Campaign::search(ForkPool::Options limits, const std::function<bool()>& sto
 Status Campaign::run(const std::function<bool()>& interrupted,
                      const std::function<void(const CampaignProgress&)>& tick) {
   PLUMB_ASSERT(!options_.suite.empty() || options_.count == 0);
+  PLUMB_ASSERT(!options_.runs_all_cases || options_.has_crash_points());
   if (const Status opened = open_results(); !opened) return opened;
-  progress_.wanted = options_.regressions.size() + options_.shard.share_of(options_.count);
   const std::uint64_t started = monotonic_seconds();
   const auto stop = [&] {
     const bool out_of_time = options_.time_budget_seconds != 0 &&

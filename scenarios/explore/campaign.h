@@ -42,6 +42,7 @@ struct CampaignOptions {
   bool guided = false;  // `count` runs of a GuidedSearch take the place of the seeds
   // Now and then gets a line about a run of a program that takes long.
   std::function<void(const std::string&)> on_slow_seed = {};
+  bool runs_all_cases = false;  // of the crash points, in place of `count` seeds
 
   // The campaign then ends with the last case of the scenario, if that comes before `count`.
   bool has_crash_points() const { return suite.size() == 1 && suite.front().has_crash_points(); }
@@ -49,7 +50,6 @@ struct CampaignOptions {
 
 struct CampaignProgress {
   std::uint64_t done = 0;  // with those found in results.jsonl
-  std::uint64_t wanted = 0;
   std::uint64_t failures = 0;
   // Of the corpus of another build: entries that still reach their signature, and the others.
   std::uint64_t entries_kept = 0;
@@ -100,9 +100,6 @@ class Campaign {
   // False after the last case.
   bool draw_crash(std::uint64_t number);
   void count_points();
-  std::uint64_t job_count() const {
-    return options_.regressions.size() + (options_.guided ? 0 : options_.count);
-  }
   void count_saved_assertions(const std::string& line);
   void complete_traces(const std::string& line, ForkPool& pool);
   void record(std::string line, std::uint64_t cpu_us, ForkPool& pool);
@@ -110,6 +107,7 @@ class Campaign {
   CampaignOptions options_;
   CampaignProgress progress_;
   std::uint64_t next_ = 0;
+  bool has_last_case_ = false;  // all cases of the crash points have been drawn
   std::set<std::string> have_;  // the runs whose lines are there already
   // Of the crash points that have failed so far, and of the assertions that have enough saved runs.
   std::set<std::string> identities_;

@@ -79,7 +79,8 @@ class CauseSearch {
       : systems_(systems), run_(run), options_(options), tick_(tick) {}
 
   std::optional<Why> run() {
-    std::optional<reports::RunFiles> files = run_.scenario.program ? record() : std::nullopt;
+    std::optional<reports::RunFiles> files =
+        run_.scenario.subject().has_processes ? record() : std::nullopt;
     if (!files) wanted_ = outcome_of(ForkPool({}).run_all({trial_job(systems_, run_)}).front());
     if (!wanted_.failed()) return std::nullopt;
     const ShorterEventLimit limit(wanted_.event_limit);
@@ -131,7 +132,7 @@ class CauseSearch {
   // A fork cannot copy the processes of a program, so its futures replay from the start.
   std::vector<JobEnd> run_futures(SimRun& holder, const std::vector<RunFile>& futures) const {
     const auto finish = [this](SimRun& run, auto) { return answer_as_variant(run, wanted_); };
-    if (!run_.scenario.program) return fork_futures(holder, futures, {}, finish);
+    if (!run_.scenario.subject().has_processes) return fork_futures(holder, futures, {}, finish);
     std::vector<ForkPool::Job> jobs;
     for (const RunFile& future : futures) jobs.push_back(variant_job(systems_, future, wanted_));
     return ForkPool({}).run_all(jobs);

@@ -187,7 +187,7 @@ class WatchedRun {
  public:
   WatchedRun(const Systems& systems, const RunFile& file)
       : file_(file), run_(prepare_trial(systems, file)) {
-    if (!file.scenario.has_server()) return;
+    if (!file.scenario.subject().has_hosts) return;
     watch_.look(cluster_);
     run_.set_observer([this] { watch_.look(cluster_); });
   }
@@ -218,7 +218,7 @@ class WatchedRun {
 
  private:
   bool is_in_final_phase() const {
-    return file_.scenario.has_server()
+    return file_.scenario.subject().has_hosts
                ? cluster_.recorder().stages().absent.has_value()
                : cluster_.now() >= TrueTime{} + final_phase_of(file_.scenario);
   }
@@ -234,7 +234,7 @@ class WatchedRun {
     nlohmann::json answer = parse_json_text(answer_with_result(result, cluster_));
     answer["healthy"] = was_healthy;
     const std::optional<TrueTime> began =
-        file_.scenario.has_server() ? cluster_.recorder().stages().faults_began : TrueTime();
+        file_.scenario.subject().has_hosts ? cluster_.recorder().stages().faults_began : TrueTime();
     if (!began) return answer;
     Course course = describe_times(result, *began, faults_ended);
     course.has_failed_early = !was_healthy && result.at != TrueTime() && result.at <= faults_ended;

@@ -128,7 +128,7 @@ RunFile with_new_faults(const RunFile& run, const Future& future,
 std::vector<JobEnd> fork_futures(SimRun& holder, const std::vector<RunFile>& futures,
                                  ForkPool::Options limits,
                                  const std::function<std::string(SimRun&, std::size_t)>& finish) {
-  PLUMB_ASSERT(!holder.cluster().scenario().program, "forks would share its processes");
+  PLUMB_ASSERT(!holder.cluster().scenario().subject().has_processes, "forks would share them");
   std::vector<ForkPool::Job> jobs;
   for (std::size_t i = 0; i < futures.size(); ++i) {
     jobs.emplace_back([&, i] {

@@ -201,7 +201,7 @@ std::string GuidedSearch::run_task(const Task& task) const {
     GuardedRun run(job.request, job.last_words());
     return "[" + finish_observed(job, *run) + "]";
   }
-  if (task.before.scenario.program) return replay_futures(task.runs);
+  if (task.before.scenario.subject().has_processes) return replay_futures(task.runs);
   SimRun run(request_of(*options_.systems, task.before));
   std::vector<RunFile> futures;
   for (const SeedJob& job : task.runs) futures.push_back(run_file(job.request, job.plant));

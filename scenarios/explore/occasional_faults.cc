@@ -135,7 +135,7 @@ void add_crashes_at_calls(Scenario& drawn, KeyedRandom& random) {
   std::vector<Fault> added;
   for (const auto& [only, seeds, faults] : kPlaces) {
     // Entrypoints are written for a setup without faults, like the function `setup` of a script.
-    if (std::string_view(only) == kInFirstStart && drawn.program->server->is_compose) continue;
+    if (std::string_view(only) == kInFirstStart && drawn.subject().has_images) continue;
     for (int i = 0; i < faults && (is_named || is_on(only, random.seed(), seeds)); ++i) {
       const Key key = occasional_key("fault").with(++id);
       added.push_back(

@@ -21,8 +21,8 @@ void add_preemption(const Scenario& scenario, std::uint64_t seed, Scenario& draw
   };
   const bool is_named = has_it(scenario.swarm->kinds);
   const bool is_occasional =
-      has_it(scenario.has_server() ? scenario.program->server->occasional_faults
-                                   : allowed_kinds(scenario));
+      has_it(scenario.subject().has_hosts ? scenario.on_hosts().occasional_faults
+                                          : allowed_kinds(scenario));
   if (!is_named && !(is_occasional && is_occasionally_on(FaultKind::kPreempt, seed))) return;
   Fault fault{.id = 1,
               .kind = FaultKind::kPreempt,

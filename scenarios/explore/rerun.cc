@@ -116,10 +116,10 @@ std::string hash_and_events(const RunRequest& request, const std::string& trace,
   run.run();
   Json answer{{"trace_hash", run.simulation().trace().hash()},
               {"events", run.simulation().events()}};
-  if (request.scenario.program) {
+  if (request.scenario.subject().has_processes) {
     answer["notes"] = offer_crash_cores(run, replay);
     RunResult result;
-    if (request.scenario.has_server()) {
+    if (request.scenario.subject().has_hosts) {
       result = run.judge();
       answer["verdict"] = name_of(result.verdict);
     } else {
@@ -184,7 +184,7 @@ int rerun_main(const Systems& systems, const std::string& run_json, const std::s
   if (offers_cores) watch_crashes(request);
   const auto run_job = [&](bool warms_up, bool runs) {
     const auto job = [&] {
-      if (warms_up && !request.scenario.program) warm_up(request);
+      if (warms_up && !request.scenario.subject().has_processes) warm_up(request);
       return runs ? hash_and_events(request, trace, file->replay) : std::string();
     };
     return ForkPool({}).run_all({job}).front();

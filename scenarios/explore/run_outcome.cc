@@ -168,7 +168,8 @@ Result<RunOutcome> record_run(const Recording& recording) {
 
 ForkPool::Job recording_job(const Systems& systems, RunFile file, std::string directory) {
   return [&systems, file = std::move(file), directory = std::move(directory)] {
-    if (file.scenario.program && sim::vitals != nullptr) sim::vitals->waits_for_children = true;
+    if (file.scenario.subject().has_processes && sim::vitals != nullptr)
+      sim::vitals->waits_for_children = true;
     const Result<RunOutcome> outcome = record_run(complete_recording(systems, file, directory));
     return outcome ? answer_with(*outcome) : outcome.error().detail;
   };

@@ -83,7 +83,7 @@ void check_determinism(const std::string& run_json, const Scenario& scenario, Ru
   const std::string second = (directory / "trace.second.bin").string();
   const Rerun one = rerun_in_new_process(run_json, first);
   const Rerun two = rerun_in_new_process(run_json, second);
-  const auto compare = scenario.program ? difference_of_programs : first_difference;
+  const auto compare = scenario.subject().is_foreign ? difference_of_programs : first_difference;
   const std::string where = one.ran && two.ran ? compare(first, second) : std::string();
   result.sentence = "the second run, in a new process, differed: " +
                     (where.empty() ? std::string("but two further runs were equal") : where);
@@ -153,7 +153,7 @@ bool has_failure_to_repeat(const SeedJob& job, const RunResult& result) {
   const auto is_new = [&](const std::string& identity) {
     return !identity.empty() && !job.known_failures.contains(identity);
   };
-  return scenario.program &&
+  return scenario.subject().is_foreign &&
          (is_new(identity_of(scenario, kind_of_failure(result))) ||
           std::ranges::any_of(further_failures(result), [&](const Violation& failure) {
             return is_new(identity_of_assertion(scenario, failure));
@@ -162,7 +162,7 @@ bool has_failure_to_repeat(const SeedJob& job, const RunResult& result) {
 
 Scenario draw_by_its_rules(const Scenario& scenario, KeyedRandom& random) {
   if (!scenario.swarm || !scenario.program) return draw(scenario, random);
-  if (scenario.has_server()) return draw_for_server(scenario, random);
+  if (scenario.subject().has_hosts) return draw_for_server(scenario, random);
   return scenario.program->fault_interval_ms ? draw_with_alternating_faults(scenario, random)
                                              : draw(scenario, random);
 }
@@ -194,7 +194,7 @@ RunRequest draw_request(const Systems& systems, const Scenario& scenario, std::u
   }
   if (scenario.swarm) add_variety(drawn, system, scenario.swarm->variety_ppm.value_or(0), random);
   if (scenario.swarm && system.keep_contract) system.keep_contract(drawn);
-  if (scenario.swarm && scenario.program) add_preemption(scenario, seed, drawn);
+  if (scenario.swarm && scenario.subject().has_processes) add_preemption(scenario, seed, drawn);
   return {.system = &system,
           .scenario = std::move(drawn),
           .seed = seed,
@@ -253,7 +253,7 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
     // The directory may have this seed's failure from before a fix, which `retest` still needs.
     const std::string again = (directory / "again.json").string();
     if (save_run(file, again)) check_determinism(again, file.scenario, result);
-    if (must_repeat && file.scenario.has_server() &&
+    if (must_repeat && file.scenario.subject().has_hosts &&
         file.scenario.disk.file_system == FileSystem::kPosix &&
         result.verdict != RunVerdict::kNondeterminism)
       result.cautions.push_back(compare_with_linux(file, again));

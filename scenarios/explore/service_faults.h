@@ -10,7 +10,7 @@
 namespace plumbline::scenarios {
 
 inline bool has_services(const Scenario& scenario) {
-  return scenario.has_server() && !scenario.program->node_names.empty();
+  return scenario.subject().has_hosts && !scenario.program->node_names.empty();
 }
 
 // Those that drawn faults may hit.

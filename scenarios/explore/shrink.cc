@@ -59,8 +59,9 @@ std::vector<Shrinker::Trial> Shrinker::try_all(const std::vector<RunFile>& candi
     if (!is_new && (must_fail_early() || !was_stopped)) continue;
     known->second = {};
     tried.push_back(hashes.back());
-    jobs.push_back(candidate.scenario.program ? course_job(systems_, candidate, {must_fail_early()})
-                                              : trial_job(systems_, candidate));
+    jobs.push_back(candidate.scenario.subject().has_processes
+                       ? course_job(systems_, candidate, {must_fail_early()})
+                       : trial_job(systems_, candidate));
   }
   const std::vector<JobEnd> ends = ForkPool({.jobs = options_.jobs}).run_all(jobs);
   for (std::size_t i = 0; i < ends.size(); ++i)
@@ -153,7 +154,8 @@ bool Shrinker::simplify(const Tick& tick) {
 }
 
 void drop_unused_operations(RunFile& run, const RunOutcome& outcome) {
-  if (!run.scenario.has_server() || outcome.operations_max == 0 || listed_operations(run)) return;
+  if (!run.scenario.subject().has_hosts || outcome.operations_max == 0 || listed_operations(run))
+    return;
   for (WorkloadSpec& workload : run.scenario.workloads) {
     if (workload.kind != kCommandsWorkload)
       workload.operations = std::min(workload.operations.high, outcome.operations_max + 1);
@@ -246,7 +248,7 @@ bool Shrinker::reduce_server_run(const Tick& tick) {
 
 bool Shrinker::reduce_once(const Tick& tick) {
   bool any = cut_end(tick);
-  if (run_.scenario.has_server()) return reduce_server_run(tick) || any;
+  if (run_.scenario.subject().has_hosts) return reduce_server_run(tick) || any;
   any = reduce(fault_pieces(), tick) || any;
   // Early, because the place of a race matters more to the reader than a short history.
   any = reduce_preemptions(tick) || any;
@@ -332,7 +334,7 @@ ShrinkSize Shrinker::replay_and_cut(const Tick& tick) {
     if (!outcome_.trace_hash.empty()) drop_unused_operations(run_, outcome_);
     return size();
   };
-  if (run_.scenario.program && !out_of_budget()) {
+  if (run_.scenario.subject().has_processes && !out_of_budget()) {
     const JobEnd end =
         ForkPool({}).run_all({course_job(systems_, run_, {.identity = run_.identity})}).front();
     ++trials_;

@@ -97,7 +97,9 @@ class Shrinker {
   bool adopt_one_by_one(const std::vector<RunFile>& candidates, const Tick& tick);
   bool must_fail_early() const { return stops_candidates_ && course_.has_failed_early; }
   // Whether the course has the operations, and they can keep their times.
-  bool knows_operations() const { return run_.scenario.has_server() && course_.faults_began; }
+  bool knows_operations() const {
+    return run_.scenario.subject().has_hosts && course_.faults_began;
+  }
   std::vector<Piece> client_pieces() const;
   std::vector<Piece> fault_pieces() const;
   std::vector<Piece> operation_pieces(bool with_witness = true) const;

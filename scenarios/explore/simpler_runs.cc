@@ -204,7 +204,7 @@ void end_faults_at(RunFile& run, Duration wanted) {
 
 std::vector<RunFile> simpler_runs(const RunFile& run, Duration failed_at) {
   Variants variants(run);
-  if (run.scenario.has_server()) add_cheaper(variants, run);
+  if (run.scenario.subject().has_hosts) add_cheaper(variants, run);
   add_shorter(variants, run, failed_at);
   add_smaller_cluster(variants, run);
   add_plainer_messages(variants, run);

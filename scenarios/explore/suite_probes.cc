@@ -21,7 +21,7 @@ std::set<std::string> required_probes(const std::vector<Scenario>& suite) {
 std::optional<UnknownProbe> unknown_probe(const std::vector<Scenario>& suite) {
   const auto& all = trace::Probe::all();
   for (const Scenario& scenario : suite) {
-    if (scenario.program) continue;  // its probes are known only when it reaches them
+    if (scenario.subject().is_foreign) continue;
     for (const std::string& name : scenario.probes) {
       const bool known = std::any_of(all.begin(), all.end(),
                                      [&](const auto* probe) { return probe->name() == name; });

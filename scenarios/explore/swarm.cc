@@ -121,7 +121,7 @@ std::vector<FaultKind> allowed_kinds(const Scenario& scenario) {
   const std::int64_t nodes = scenario.cluster.nodes.high;
   const std::int64_t spares = scenario.cluster.spares.high;
   // A cluster of two or less cannot spare a node. But a paced server may stay down after damage.
-  const bool is_paced = scenario.has_server() && scenario.program->server->pacing;
+  const bool is_paced = scenario.on_hosts().pacing.has_value();
   std::erase_if(allowed, [&](FaultKind kind) {
     const std::int64_t needed =
         may_cost_the_node(kind) && !is_paced ? 3 : shape_of(kind).nodes_min();

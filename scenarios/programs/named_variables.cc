@@ -42,7 +42,7 @@ void move_named(const std::filesystem::path& file, std::vector<std::string>& fro
 // Also as a word in a line for the shell.
 bool is_in_command(const scenarios::ProgramSpec& program, const std::string& path) {
   std::vector<std::string> lines = program.command;
-  if (program.server) lines.insert(lines.end(), {program.server->setup, program.server->check});
+  lines.insert(lines.end(), {program.on_hosts().setup, program.on_hosts().check});
   return std::ranges::any_of(lines, [&](const std::string& line) {
     return line == path || real::words_in(line, "_-+./").contains(path);
   });

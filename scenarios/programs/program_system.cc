@@ -14,6 +14,7 @@
 #include "scenarios/programs/trial_start.h"
 #include "scenarios/programs/workloads.h"
 #include "scenarios/run/preflight.h"
+#include "scenarios/spec/subject.h"
 
 namespace plumbline::programs {
 namespace {
@@ -24,7 +25,8 @@ using scenarios::Scenario;
 std::string problem_of_program(const Scenario& scenario) {
   if (!scenario.program || scenario.program->command.empty())
     return "/program/command: is missing; `sim --bin` writes a scenario that has it";
-  if (scenario.has_server()) return R"(/program/server: needs "system": "server", or a store)";
+  if (scenario.subject().has_hosts)
+    return R"(/program/server: needs "system": "server", or a store)";
   for (const std::string& one : scenario.program->variables) {
     if (one.find('=') == std::string::npos) return "/program/variables: write NAME=VALUE";
   }
@@ -48,11 +50,8 @@ std::string problem_of_program(const Scenario& scenario) {
 Status prepare_program(Scenario& scenario, std::string_view origin) {
   if (const std::string problem = problem_of_program(scenario); !problem.empty())
     return Error{Errc::kInvalid, std::string(origin) + ": " + problem};
-  using enum scenarios::FaultKind;
-  // A node that was written for Maelstrom expects no others.
-  if (scenario.swarm) scenario.swarm->default_kinds = {kPartition, kBridgePartition, kDelay};
   if (scenario.swarm && !scenario.program->lockstep)
-    scenario.swarm->default_kinds.push_back(kPreempt);
+    scenario.swarm->default_kinds.push_back(scenarios::FaultKind::kPreempt);
   bool has_run = false;
   const auto try_out = [&scenario, &has_run](scenarios::ProgramSpec& candidate) {
     Trial trial = try_node(scenario, candidate);
@@ -60,7 +59,7 @@ Status prepare_program(Scenario& scenario, std::string_view origin) {
     if (has_run && is_preflight(scenario)) trial.works = {};
     return trial;
   };
-  if (Status works = settle_program(*scenario.program, origin, try_out); !works) {
+  if (Status works = settle_program(scenario, origin, try_out); !works) {
     if (has_run) scenario = as_preflight(scenario);
     return works;
   }
@@ -111,7 +110,7 @@ std::string misfit_of_levels(const Scenario& scenario) {
 }
 
 scenarios::System program_system() {
-  scenarios::System system{.name = "program", .make_node = {}};
+  scenarios::System system{.name = scenarios::kMaelstromSubject.system, .make_node = {}};
   system.description = "a program in any language that speaks Maelstrom's protocol: sim --bin";
   for (const WorkloadInfo& one : kWorkloads)
     system.workloads.push_back({std::string(one.name), one.description, make_program_client});

@@ -1,8 +1,10 @@
 #include "scenarios/programs/settle.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 #include <functional>
+#include <utility>
 
 #include "nodes/base/for_terminal.h"
 #include "nodes/base/hash.h"
@@ -82,9 +84,14 @@ Status adopt(Tried best, ProgramSpec& program) {
   return {};
 }
 
-// Containers see neither the variables of the shell nor the path of the checkout.
-bool is_in_containers(const ProgramSpec& program) {
-  return program.server && program.server->is_compose;
+std::string unmet_needs(bool are_for_other_machines) {
+  std::string text;
+  for (const MachineNeed& need : probe_machine()) {
+    if (need.is_met || need.is_for_other_machines != are_for_other_machines) continue;
+    text += (text.empty() ? "this machine lacks " : ". It also lacks ") + need.name + "; " +
+            need.remedy;
+  }
+  return text;
 }
 
 }  // namespace
@@ -106,7 +113,9 @@ real::Secrets secrets_of(const ProgramSpec& program) {
   return real::Secrets(real::secrets_among(std::move(secrets), {}));
 }
 
-Status settle_program(ProgramSpec& program, std::string_view origin, const TryProgram& try_out) {
+Status settle_program(scenarios::Scenario& scenario, std::string_view origin,
+                      const TryProgram& try_out) {
+  ProgramSpec& program = *scenario.program;
   const auto tried = [&](ProgramSpec candidate) {
     Trial trial = try_out(candidate);
     return Tried{std::move(candidate), std::move(trial)};
@@ -121,7 +130,7 @@ Status settle_program(ProgramSpec& program, std::string_view origin, const TryPr
   }
   const std::string folder = scenarios::choose_folder(program, origin);
   const ProgramSpec here = scenarios::in_folder(program, folder);
-  if (is_in_containers(program)) return adopt(tried(here), program);
+  if (scenario.subject().has_images) return adopt(tried(here), program);
   const ProgramSpec of_shell = with_runtimes_of_shell(here, has_record);
 
   // A replay prefers the recorded variables. A test of today's program needs a reason to use them.
@@ -150,15 +159,29 @@ std::vector<std::string> environment_of(const ProgramSpec& program) {
   return real::overridden(fixed_variables(), real::with_values_of_shell(program.variables));
 }
 
-real::Inputs settings_of(const ProgramSpec& program) {
+real::Inputs settings_of(const scenarios::Scenario& scenario) {
+  const ProgramSpec& program = *scenario.program;
   real::Inputs inputs = facts_of_machine();
-  if (is_in_containers(program)) return inputs;
+  if (scenario.subject().has_images) return inputs;
   real::add_variables(environment_of(program), secrets_of(program), inputs);
   for (std::uint64_t& hash = inputs["the command"]; const std::string& word : program.command)
     hash = hash_bytes(word, hash);
   inputs["the working directory"] =
       hash_bytes(program.shown_as.empty() ? program.folder : program.shown_as);
   return inputs;
+}
+
+std::string lacks_of_machine(const scenarios::ProgramSpec& program) {
+  return program.lockstep ? "" : unmet_needs(/*are_for_other_machines=*/false);
+}
+
+void note_lacks_of_machine(const scenarios::ProgramSpec& program) {
+  static bool has_noted = false;
+  if (program.lockstep || std::exchange(has_noted, true)) return;
+  if (const std::string lacks = lacks_of_machine(program); !lacks.empty())
+    std::fprintf(stderr, "note: some programs do not repeat here, because %s\n", lacks.c_str());
+  if (const std::string lacks = unmet_needs(/*are_for_other_machines=*/true); !lacks.empty())
+    std::fprintf(stderr, "note: runs may differ on other machines, because %s\n", lacks.c_str());
 }
 
 }  // namespace plumbline::programs

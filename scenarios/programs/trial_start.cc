@@ -1,8 +1,6 @@
 #include "scenarios/programs/trial_start.h"
 
-#include <cstdio>
 #include <filesystem>
-#include <functional>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -93,34 +91,11 @@ Trial start_once(const scenarios::Scenario& scenario) {
       paths.insert((std::filesystem::path(program.folder) / word).lexically_normal());
   }
   trial.inputs = inputs_at(program, paths);
-  trial.inputs.merge(settings_of(program));
+  trial.inputs.merge(settings_of(scenario));
   return trial;
 }
 
-std::string unmet_needs(bool are_for_other_machines) {
-  std::string text;
-  for (const MachineNeed& need : probe_machine()) {
-    if (need.is_met || need.is_for_other_machines != are_for_other_machines) continue;
-    text += (text.empty() ? "this machine lacks " : ". It also lacks ") + need.name + "; " +
-            need.remedy;
-  }
-  return text;
-}
-
 }  // namespace
-
-std::string lacks_of_machine(const scenarios::ProgramSpec& program) {
-  return program.lockstep ? "" : unmet_needs(/*are_for_other_machines=*/false);
-}
-
-void note_lacks_of_machine(const scenarios::ProgramSpec& program) {
-  static bool has_noted = false;
-  if (program.lockstep || std::exchange(has_noted, true)) return;
-  if (const std::string lacks = lacks_of_machine(program); !lacks.empty())
-    std::fprintf(stderr, "note: some programs do not repeat here, because %s\n", lacks.c_str());
-  if (const std::string lacks = unmet_needs(/*are_for_other_machines=*/true); !lacks.empty())
-    std::fprintf(stderr, "note: runs may differ on other machines, because %s\n", lacks.c_str());
-}
 
 Trial try_node(scenarios::Scenario scenario, scenarios::ProgramSpec& program) {
   for (;;) {
@@ -128,13 +103,6 @@ Trial try_node(scenarios::Scenario scenario, scenarios::ProgramSpec& program) {
     Trial trial = start_once(scenario);
     if (!add_named_variables(program, trial.inputs)) return trial;
   }
-}
-
-Result<std::string> try_program(const scenarios::Scenario& scenario) {
-  scenarios::ProgramSpec program = *scenario.program;
-  const Status works = settle_program(program, "", std::bind_front(try_node, scenario));
-  if (!works) return works.error();
-  return program.fingerprint;
 }
 
 }  // namespace plumbline::programs

@@ -40,7 +40,8 @@ RunResult SimRun::judge_seeking(const std::string& identity) {
   RunResult result;
   tally(result);
   result.history = cluster_.recorder().history();
-  if (scenario_.program) result.history = masked_history(scenario_, std::move(result.history));
+  if (scenario_.subject().is_foreign)
+    result.history = masked_history(scenario_, std::move(result.history));
   result.first_writes = first_writes(result.fault_periods, result.history, healed_at());
   checker::CheckOptions options = check_options(scenario_, healed_at(), cluster_.system().check);
   // A fault that aims at the leader strikes another node than the one that it names.

@@ -11,7 +11,7 @@ namespace plumbline::scenarios {
 inline constexpr const char* kPreflightName = "preflight";
 
 inline bool is_preflight(const Scenario& scenario) {
-  return scenario.program && scenario.name == kPreflightName && !scenario.swarm &&
+  return scenario.subject().is_foreign && scenario.name == kPreflightName && !scenario.swarm &&
          scenario.faults.empty();
 }
 

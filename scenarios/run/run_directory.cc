@@ -159,7 +159,8 @@ void add_assertions(Json& json, const ResultLine& line) {
 
 // Readers take the number 1 for n1, which a program's first node is not.
 Json targets_json(const Fault& fault, const Scenario& scenario) {
-  if (!scenario.program || family_of(fault.kind) == FaultFamily::kClient) return fault.nodes;
+  if (!scenario.subject().is_foreign || family_of(fault.kind) == FaultFamily::kClient)
+    return fault.nodes;
   Json names = Json::array();
   for (const std::uint32_t node : fault.nodes) names.push_back(scenario.node_name(node));
   return names;

@@ -20,7 +20,7 @@ void try_to_write(Disk& disk, const char* name, const std::string& text) {
 }  // namespace
 
 bool keeps_identity(const System& system, const Scenario& scenario) {
-  return system.has_identity && !scenario.program &&
+  return system.has_identity && !scenario.subject().is_foreign &&
          std::any_of(scenario.faults.begin(), scenario.faults.end(), [](const Fault& fault) {
            return family_of(fault.kind) == FaultFamily::kOperator;
          });

@@ -85,9 +85,7 @@ class SimMoments final : public Moments, private sim::Interceptor {
   bool is_store(NodeId node) const { return node && node.value <= stores_; }
 
   bool is_spared(NodeId node) const {
-    const Scenario& scenario = cluster_.scenario();
-    return scenario.has_server() &&
-           std::ranges::count(scenario.program->server->spared, node.value) > 0;
+    return std::ranges::count(cluster_.scenario().on_hosts().spared, node.value) > 0;
   }
 
   Occurrence count(sim::Attempts& counts, std::string_view name) {

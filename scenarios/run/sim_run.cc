@@ -71,7 +71,8 @@ std::set<FaultKind> possible_kinds(const RunRequest& request) {
   const auto cluster = make_cluster(*request.system, request.scenario, sim_options(request));
   std::set<FaultKind> kinds;
   for (const FaultShape& shape : fault_shapes()) {
-    if ((is_simulated(shape.kind) || request.scenario.has_server()) && cluster->can(shape.kind))
+    if ((is_simulated(shape.kind) || request.scenario.subject().has_hosts) &&
+        cluster->can(shape.kind))
       kinds.insert(shape.kind);
   }
   return kinds;
@@ -259,7 +260,8 @@ RunResult SimRun::break_off() {
   RunResult result;
   tally(result);
   result.history = cluster_.recorder().history();
-  if (scenario_.program) result.history = masked_history(scenario_, std::move(result.history));
+  if (scenario_.subject().is_foreign)
+    result.history = masked_history(scenario_, std::move(result.history));
   return result;
 }
 

@@ -178,18 +178,18 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
                   .view = real::view_of(program.folder, program.shown_as)};
   for (NodeId node(1); node.value <= server.hosts.servers; ++node.value)
     server.addresses.push_back({node, {harness::host_address(node), kPort}});
-  harness::ServerFile::Reading reading{.variables = record_variables(program)};
+  harness::ServerFile::Reading reading{.variables = record_variables(scenario.subject(), program)};
   real::use_secrets(server.hosts.secrets = programs::secrets_of(program));
   reading.run = std::bind_front(output_on_host, server.hosts, &server.inputs);
-  server.inputs = programs::settings_of(program);
+  server.inputs = programs::settings_of(scenario);
   real::add_variables(reading.variables, server.hosts.secrets, server.inputs);
   std::erase(reading.needed, "client");  // test commands need none
-  if (scenario.system != kScriptSystem) {
+  if (!has_script_clients(scenario)) {
     reading.needed = {"start"};
     reading.variables.push_back("PORT=" + std::to_string(kPort));
   }
   std::string name = program.command.front();
-  if (program.server->is_launched) {
+  if (scenario.subject().is_shell_line) {
     const Result<std::string> text =
         script_for_launch(std::exchange(name, "--launch"), server.addresses);
     if (!text) return text.error();
@@ -197,7 +197,7 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
   }
   reading.shown_path = std::filesystem::path(server.hosts.folder) / name;
   const std::string path = server.hosts.view.real_path(reading.shown_path);
-  if (program.server->is_compose) {
+  if (scenario.subject().has_images) {
     if (const Status read = read_compose_file(server, reading.shown_path, reading.variables); !read)
       return with_masked_quotes(read.error());
   } else {

@@ -8,13 +8,16 @@
 #include <vector>
 
 #include "real/harness/server/server_file.h"
+#include "scenarios/spec/subject.h"
 #include "sim/disk_state.h"
 #include "sim/hosts/hosts.h"
 
 namespace plumbline::servers {
 
-// The system whose clients are those of a script. With any other, they are those of that store.
-inline constexpr const char* kScriptSystem = "server";
+// Otherwise the clients are those of the store that the scenario names.
+inline bool has_script_clients(const scenarios::Scenario& scenario) {
+  return scenario.system == scenarios::kScriptSubject.system;
+}
 
 // What all seeds of a server share.
 struct PreparedServer {

@@ -12,7 +12,7 @@
 #include "real/harness/server/script_fit.h"
 #include "real/harness/server/server_system.h"
 #include "scenarios/explore/swarm.h"
-#include "scenarios/programs/trial_start.h"
+#include "scenarios/programs/settle.h"
 #include "scenarios/run/preflight.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/servers/recorded_server.h"
@@ -33,7 +33,7 @@ std::string problem_of_crash_points(const Scenario& scenario) {
   if (spec.fails_calls || spec.failing_call || spec.points.size() > 2)
     return "/program/server/crash: a server takes only up to two points, and no failing call";
   KeyedRandom random(1);
-  if (scenario.system != kScriptSystem || scenario.swarm || !scenario.faults.empty() ||
+  if (!has_script_clients(scenario) || scenario.swarm || !scenario.faults.empty() ||
       draw(scenario, random) != scenario)
     return "/program/server/crash: needs the clients of a script, and neither faults nor ranges";
   return {};
@@ -42,7 +42,7 @@ std::string problem_of_crash_points(const Scenario& scenario) {
 // "/path: what", or empty.
 std::string problem_of_server(const Scenario& scenario) {
   if (!scenario.program) return "/program: is missing; name the script with --server";
-  if (!scenario.has_server())
+  if (!scenario.subject().has_hosts)
     return "/program: " + scenario.system + R"( runs none; set "system": "program")";
   if (scenario.program->command.size() != 1 || scenario.program->command.front().empty())
     return "/program/command: must have one word, which is the script of the server";
@@ -85,7 +85,7 @@ class Preparations {
   Result<Entry> of(Scenario scenario, std::int64_t nodes) {
     const scenarios::ProgramSpec& program = *scenario.program;
     const std::string workload =
-        system_.name == kScriptSystem ? scenario.workloads.front().kind : "";
+        has_script_clients(scenario) ? scenario.workloads.front().kind : "";
     const Name name{program.command,
                     program.folder,
                     program.shown_as,
@@ -118,10 +118,6 @@ class Preparations {
     program.machine_lacks = programs::lacks_of_machine(program);
     // Wrong clocks are a fault that the user has to name.
     if (scenario.clock == scenarios::ClockSpec()) scenario.clock = {0, 0};
-    using enum FaultKind;
-    if (scenario.swarm)
-      scenario.swarm->default_kinds = {kPartition, kDelay,     kKill,
-                                       kPause,     kPowerLoss, kPowerLossAll};
     std::optional<Scenario> failed;
     const Status works = settle(scenario, origin, failed);
     if (!works && failed) scenario = std::move(*failed);
@@ -148,17 +144,17 @@ class Preparations {
       if (entry.works || is_preflight(scenario)) return Status();
       failed = preflight_of(scenario, nodes);
       // The file of a run needs a client. Those of a store start only after the preflight.
-      if (system_.name != kScriptSystem) failed->workloads.front().clients = 1;
+      if (!has_script_clients(scenario)) failed->workloads.front().clients = 1;
       return entry.works;
     };
     const auto try_server = [&, tried = scenario](scenarios::ProgramSpec& candidate) mutable {
-      record_variables(candidate);
+      record_variables(tried.subject(), candidate);
       tried.program = candidate;
       const Result<Entry> entry = of(tried, tried.cluster.nodes.high);
       if (!entry) return programs::Trial{entry.error()};
       return programs::Trial{outcome_of(*entry, tried.cluster.nodes.high), entry->inputs};
     };
-    if (Status works = programs::settle_program(program, origin, try_server); !works) return works;
+    if (Status works = programs::settle_program(scenario, origin, try_server); !works) return works;
     failed.reset();
     programs::note_lacks_of_machine(program);
     for (std::int64_t nodes = scenario.cluster.nodes.low; nodes <= scenario.cluster.nodes.high;
@@ -184,7 +180,7 @@ class Preparations {
   }
 
   Status fit_script(Scenario& scenario, const harness::ServerFile& file) const {
-    if (system_.name != kScriptSystem) return {};
+    if (!has_script_clients(scenario)) return {};
     std::vector<std::string>& levels = scenario.program->levels;
     levels.resize(1);
     Status fits = harness::fit_to_script(scenario, file, levels.front());
@@ -202,7 +198,7 @@ class Preparations {
     plain.program->server->crash.reset();
     const scenarios::WorkloadSpec& first = given.workloads.front();
     plain.workloads = {{.kind = first.kind,
-                        .clients = system_.name == kScriptSystem ? nodes : 0,
+                        .clients = has_script_clients(given) ? nodes : 0,
                         .keys = first.keys.low,
                         .timeout_ms = first.timeout_ms,
                         .read_ppm = first.read_ppm,
@@ -241,13 +237,13 @@ void remove_idle_draws(Scenario& drawn) {
 System with_servers(System store) {
   const auto preparations = std::make_shared<Preparations>(store);
   store.prepare_program = [preparations](Scenario& scenario, std::string_view origin) {
-    const bool is_usual = !scenario.program && scenario.system != kScriptSystem;
+    const bool is_usual = !scenario.subject().is_foreign && !has_script_clients(scenario);
     return is_usual ? Status() : preparations->complete(scenario, origin);
   };
   store.make_cluster = [preparations, usual = store.make_cluster](
                            const System& self, const Scenario& scenario,
                            sim::Options options) -> std::unique_ptr<scenarios::SimCluster> {
-    if (!scenario.program) return usual(self, scenario, std::move(options));
+    if (!scenario.subject().is_foreign) return usual(self, scenario, std::move(options));
     if (scenario.has_crash_points())
       return preparations->recording_of(scenario).make_cluster(self, scenario, std::move(options));
     const auto entry = preparations->of(scenario, scenario.cluster.nodes.low);
@@ -258,7 +254,7 @@ System with_servers(System store) {
     return preparations->recording_of(scenario).draw(seed);
   };
   store.keep_contract = [usual = store.keep_contract](Scenario& drawn) {
-    drawn.program ? remove_idle_draws(drawn) : usual(drawn);
+    drawn.subject().is_foreign ? remove_idle_draws(drawn) : usual(drawn);
   };
   return store;
 }

@@ -65,13 +65,14 @@ bool is_not_inherited(const std::string& name) {
 
 }  // namespace
 
-std::vector<std::string> record_variables(scenarios::ProgramSpec& program) {
+std::vector<std::string> record_variables(const scenarios::Subject& subject,
+                                          scenarios::ProgramSpec& program) {
   scenarios::ServerSpec& server = *program.server;
   const std::string command = scenarios::in_folder(program, program.folder).command.front();
   const fs::path path = fs::path(program.folder) / command;
-  std::string text = server.is_launched ? command : text_with_named_files(path);
+  std::string text = subject.is_shell_line ? command : text_with_named_files(path);
   // Compose has resolved such a file, so it names no variable, but may have their secrets.
-  if (server.is_compose && compose::is_project(text)) text.clear();
+  if (subject.has_images && compose::is_project(text)) text.clear();
   std::set<std::string> names = words_in(text, "_");
   for (const std::string& name : harness::Declarations::variables()) names.insert(name);
   std::vector<std::string> of_shell;
@@ -84,8 +85,8 @@ std::vector<std::string> record_variables(scenarios::ProgramSpec& program) {
   }
   const real::OwnFiles own{
       .text = text,
-      .commands = server.is_launched ? command : source_in(path),
-      .folder = server.is_launched ? fs::path(program.folder) : path.parent_path()};
+      .commands = subject.is_shell_line ? command : source_in(path),
+      .folder = subject.is_shell_line ? fs::path(program.folder) : path.parent_path()};
   server.variables = real::overridden(server.variables, real::as_recorded(of_shell, own));
   std::vector<std::string> all = real::with_values_of_shell(server.variables);
   if (names.contains(kOwnPrograms) &&

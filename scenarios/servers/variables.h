@@ -11,7 +11,8 @@ namespace plumbline::servers {
 
 // Returns the named ones as NAME=VALUE: those of the environment, and then those that the program
 // has recorded. The program then records them, with a placeholder for each secret.
-std::vector<std::string> record_variables(scenarios::ProgramSpec& program);
+std::vector<std::string> record_variables(const scenarios::Subject& subject,
+                                          scenarios::ProgramSpec& program);
 
 std::vector<std::string> variables_of_runtimes(const scenarios::ProgramSpec& program = {});
 

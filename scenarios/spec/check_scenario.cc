@@ -4,6 +4,7 @@
 #include "nodes/base/for_terminal.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/spec/subject.h"
 #include "scenarios/spec/timeouts.h"
 
 namespace plumbline::scenarios {
@@ -22,9 +23,10 @@ Problem check_name(const std::string& name) {
 }
 
 Problem check_node_count(const Scenario& scenario) {
-  if (scenario.program || scenario.cluster.nodes.high <= 9) return {};
-  return "/cluster/nodes: " + number(scenario.cluster.nodes.high) +
-         " is out of range; 1 to 9 is allowed";
+  const std::int64_t most = scenario.subject().nodes_max;
+  if (scenario.cluster.nodes.high <= most) return {};
+  return "/cluster/nodes: " + number(scenario.cluster.nodes.high) + " is out of range; 1 to " +
+         number(most) + " is allowed";
 }
 
 Problem check_cluster(const ClusterSpec& cluster) {
@@ -89,9 +91,8 @@ Problem check_swarm(const Swarm& swarm, Mode mode) {
 }
 
 Problem check_server(const Scenario& scenario) {
-  if (!scenario.has_server()) return {};
   std::set<FaultKind> seen;
-  for (const FaultKind kind : scenario.program->server->occasional_faults) {
+  for (const FaultKind kind : scenario.on_hosts().occasional_faults) {
     const std::string given =
         std::string("/program/server/occasional_faults: \"") + name_of(kind) + "\" ";
     if (!seen.insert(kind).second) return given + "appears twice";
@@ -285,7 +286,8 @@ std::string problem_of(const Scenario& scenario) {
   if (problem.empty()) problem = check_cluster(scenario.cluster);
   if (problem.empty()) problem = check_quiet(scenario);
   if (problem.empty()) problem = check_patience(scenario);
-  if (problem.empty() && scenario.system != kCommandSystem)
+  // That system has no clients.
+  if (problem.empty() && scenario.system != kCommandSubject.system)
     problem = check_workloads(scenario.workloads);
   if (problem.empty() && scenario.swarm) problem = check_swarm(*scenario.swarm, scenario.mode);
   if (problem.empty()) problem = check_server(scenario);

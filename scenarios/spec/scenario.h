@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -372,10 +373,44 @@ struct CrashSpec {
   friend bool operator==(const CrashSpec&, const CrashSpec&) = default;
 };
 
-// Makes a program an unchanged server on simulated hosts (scenarios/servers). Its command is then
-// one word: the path of its script, or a line for `--launch`.
+// What a scenario tests. subject.cc has one row for each kind; the defaults here are those that
+// most rows share.
+struct Subject {
+  // -- The command line of `sim`.
+  const char* option = "";            // that names the subject
+  const char* options = "";           // those that it takes, of the ones that subjects share
+  const char* refusal = nullptr;      // of the others, in place of the text of each
+  bool takes_scenario_files = false;  // in place of the options that describe a scenario
+
+  // -- Its system, and its defaults.
+  const char* system = "";                 // unless the scenario names a store
+  std::uint64_t seeds = 20;                // if options have made the scenario
+  std::int64_t seconds = 20;               // of --time
+  std::uint64_t repeated_percent = 10;     // of --check-determinism
+  std::span<const FaultKind> faults = {};  // of a swarm that names none
+
+  // -- How it differs from other kinds.
+  std::int64_t nodes_max = INT64_MAX;  // beyond the limit of the file format
+  std::uint32_t first_node = 1;        // the number in the name of node 1
+  // Its code is not linked into this program. So no tripwire guards it, its probes are known only
+  // when it reaches them, it has inputs of its own, and its output may contain secrets.
+  bool is_foreign = true;
+  // A run has child processes. So it is slow, and cannot be forked.
+  bool has_processes = true;
+  // It runs on simulated hosts, with files and a shell. Faults begin when the hosts are ready, and
+  // not at a fixed time.
+  bool has_hosts = false;
+  // Its hosts see the files of images, and neither the checkout nor the variables of the shell.
+  bool has_images = false;
+  bool is_shell_line = false;     // with hosts: ProgramSpec::command is that, and not a path
+  bool gets_fault_hints = false;  // the summary says if a failure needs faults that nobody named
+
+  bool takes(const std::string& name) const;
+};
+
+// The settings of a subject on simulated hosts. Its command is one word.
 struct ServerSpec {
-  bool is_launched = false;
+  bool is_launched = false;                 // this and `is_compose` select the subject
   std::vector<std::string> variables = {};  // NAME=VALUE
   bool may_lose_writes = false;
   std::optional<Pacing> pacing = {};
@@ -387,14 +422,14 @@ struct ServerSpec {
   std::string setup = {};
   std::string check = {};
   std::optional<CrashSpec> crash = {};
-  bool is_compose = false;  // the word is the path of a Compose file
+  bool is_compose = false;
   // The nodes that no drawn fault stops or harms. The system sets it; no file has it.
   std::vector<std::uint32_t> spared = {};
 
   friend bool operator==(const ServerSpec&, const ServerSpec&) = default;
 };
 
-// A program in any language that runs as each node (scenarios/programs).
+// The program of a subject that is not linked into this one.
 struct ProgramSpec {
   std::vector<std::string> command = {};
   std::string folder = {};  // in which the command runs
@@ -423,6 +458,7 @@ struct ProgramSpec {
   bool follows_shell = false;
   std::map<std::string, std::uint64_t> start_inputs = {};  // see real/inputs/inputs.h
 
+  const ServerSpec& on_hosts() const;  // `server`, or empty settings
   friend bool operator==(const ProgramSpec&, const ProgramSpec&) = default;
 };
 
@@ -467,13 +503,14 @@ struct Scenario {
   std::vector<FaultKind> drawn_kinds = {};
   std::optional<ProgramSpec> program = {};
 
-  bool has_server() const { return program && program->server; }
-  bool has_crash_points() const { return has_server() && program->server->crash; }
+  const Subject& subject() const;
+  const ServerSpec& on_hosts() const;  // those of the program, or empty settings
+  bool has_crash_points() const { return on_hosts().crash.has_value(); }
 
   // "n1" for node 1. The nodes of Maelstrom know it as "n0".
   std::string node_name(std::uint32_t node) const {
     if (program && node - 1 < program->node_names.size()) return program->node_names[node - 1];
-    return "n" + std::to_string(program && !has_server() ? node - 1 : node);
+    return "n" + std::to_string(node - 1 + subject().first_node);
   }
 
   // One of `options`. REQUIRES: the system has it, and the scenario is drawn.

@@ -11,9 +11,6 @@
 
 namespace plumbline::scenarios {
 
-// The one system without clients, and so without workloads: scenarios/commands.
-inline constexpr const char* kCommandSystem = "command";
-
 // Scenario files. In every error `detail` is the one line to show: "file: /cluster/nodes: what is
 // wrong", with line and column instead of the path when the JSON itself is malformed. Errors:
 // kNotFound, kInvalid.

@@ -67,7 +67,7 @@ Problem check_raft_settings(const System& system, Scenario scenario) {
   });
   if (system.members.list) defaults.erase("cluster/spares");
   // A swarm derives the durations of its faults from this.
-  if (scenario.program) defaults.erase("cluster/election_timeout_ms");
+  if (scenario.subject().is_foreign) defaults.erase("cluster/election_timeout_ms");
   Problem problem;
   for_each_range(scenario, [&](const std::string& path, Range& range, Drawn) {
     const auto found = path.starts_with("cluster/") ? defaults.find(path) : defaults.end();
@@ -135,7 +135,9 @@ Status Systems::complete(Scenario& scenario, std::string_view origin) const {
   if (problem.empty()) problem = check_raft_settings(*system, scenario);
   if (!problem.empty()) return refuse(problem);
   scenario.system = system->name;
-  if (scenario.swarm && !system->make_cluster) {
+  if (const auto faults = scenario.subject().faults; scenario.swarm && !faults.empty()) {
+    scenario.swarm->default_kinds.assign(faults.begin(), faults.end());
+  } else if (scenario.swarm && !system->make_cluster) {
     scenario.swarm->default_kinds = ordinary_faults(*system);
   }
   for (const Option& option : system->options) scenario.options.emplace(option.name, option.value);

@@ -48,7 +48,7 @@ void await_listed_time(Yield& yield, const ClientContext& context, std::uint64_t
   };
   const std::optional<TrueTime>& began = context.recorder.stages().faults_began;
   if (ns == 0) return;
-  while (context.scenario.has_server() && !began && !context.faults_over)
+  while (context.scenario.subject().has_hosts && !began && !context.faults_over)
     sleep(kLookForFaultsEvery);
   const TrueTime due = began.value_or(TrueTime()) +
                        nanoseconds(static_cast<std::int64_t>(std::min(ns, kListedNsMax)));

@@ -32,7 +32,7 @@ Status check_level(const scenarios::GeneratorInfo& workload, const std::string& 
 // Empty if the scenario can have test commands.
 std::string misfit_of_commands(const scenarios::Scenario& scenario, const Declarations& declared,
                                const std::string& level) {
-  if (!scenario.has_server())
+  if (!scenario.subject().has_hosts)
     return "which only sim --server runs; use that, or pass the --workload of a client()";
   if (scenario.has_crash_points()) return "but crash points need the answers of a client()";
   if (scenario.workloads.front().clients.low < 1) return "which needs at least one client";

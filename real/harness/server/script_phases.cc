@@ -72,7 +72,7 @@ bool has_served(const checker::History& history, TrueTime since, TrueTime until)
 // It returns `node` if there is no other one.
 std::uint32_t next_exposed_node(const scenarios::Scenario& scenario, std::uint32_t node) {
   const auto is_spared = [&](std::uint32_t one) {
-    return scenario.has_server() && std::ranges::count(scenario.program->server->spared, one) > 0;
+    return std::ranges::count(scenario.on_hosts().spared, one) > 0;
   };
   for (std::uint32_t next = node, left = scenario.cluster.nodes.low; left > 0; --left) {
     next = 1 + next % static_cast<std::uint32_t>(scenario.cluster.nodes.low);
@@ -100,8 +100,8 @@ bool is_paced(const scenarios::Scenario& scenario) {
 }
 
 bool is_occasional(const scenarios::Scenario& scenario, scenarios::FaultKind kind) {
-  return scenario.has_server() && std::ranges::count(scenario.drawn_kinds, kind) > 0 &&
-         std::ranges::count(scenario.program->server->occasional_faults, kind) > 0;
+  return std::ranges::count(scenario.drawn_kinds, kind) > 0 &&
+         std::ranges::count(scenario.on_hosts().occasional_faults, kind) > 0;
 }
 
 std::optional<scenarios::Fault> further_try(const scenarios::Scenario& scenario,

@@ -36,7 +36,7 @@ using scenarios::RunVerdict;
 constexpr const char* kAdviceForData = "let the server keep its data in $DATA, or set HOST_FOLDERS";
 
 std::string missing_evidence(scenarios::FaultKind kind, const scenarios::Scenario& scenario) {
-  const bool is_container = scenario.has_server() && scenario.program->server->is_compose;
+  const bool is_container = scenario.subject().has_images;
   using enum scenarios::Evidence;
   const std::string head = std::string("no fault of kind ") + name_of(kind) + " reached the server";
   switch (shape_of(kind).evidence) {

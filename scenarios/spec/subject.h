@@ -1,0 +1,18 @@
+#pragma once
+
+#include "scenarios/spec/scenario.h"
+
+// The kinds of subjects. Only the code that makes or runs one kind names its row. All other code
+// reads the members of Scenario::subject().
+namespace plumbline::scenarios {
+
+// Nodes that are linked into this program: our stores, or the service of a testbed's user.
+extern const Subject kStoreSubject;
+extern const Subject kMaelstromSubject;
+extern const Subject kScriptSubject;
+// A script that is generated from a line of --launch.
+extern const Subject kLaunchSubject;
+extern const Subject kComposeSubject;
+extern const Subject kCommandSubject;
+
+}  // namespace plumbline::scenarios

@@ -186,8 +186,11 @@ Losses lose_unsynced(DiskState& disk, CrashChoices& choices) {
     const auto choose_any_fate = [&](std::uint64_t sector, std::uint32_t versions) {
       return choices.choose_fate(file, size, sector, versions);
     };
-    last ? file.lose_power(LinuxFates(*journal, file, size, choices), size)
-         : file.lose_power(choose_any_fate, size);
+    if (last) {
+      file.lose_power(LinuxFates(*journal, file, size, choices), size);
+    } else {
+      file.lose_power(choose_any_fate, size);
+    }
     add_lost_bytes(before, losses.bytes);
   }
   disk.lose_names([&](const NameChange& change) {

@@ -159,7 +159,11 @@ void FileSystem::resize(const Name& file, std::string_view path, std::uint64_t s
 }
 
 void FileSystem::allocate(const Name& file, std::string_view path, std::uint64_t size) {
-  size > file.file->size() ? resize(file, path, size) : journal_.note_size(state_, file, size);
+  if (size > file.file->size()) {
+    resize(file, path, size);
+  } else {
+    journal_.note_size(state_, file, size);
+  }
 }
 
 void FileSystem::punch(const Name& file, std::string_view path, std::uint64_t from,

@@ -228,8 +228,11 @@ std::uint64_t Journal::last_change_of(const DiskState& disk, const Name& file,
         last = std::max(last, change.number);
     }
   };
-  file.is_directory() ? note_last_in(disk.pending_with_present_paths())
-                      : note_last_in(disk.pending_);
+  if (file.is_directory()) {
+    note_last_in(disk.pending_with_present_paths());
+  } else {
+    note_last_in(disk.pending_);
+  }
   return last;
 }
 

@@ -145,7 +145,11 @@ void Schedule::move(std::vector<std::uint32_t>& events, std::uint32_t past, bool
   effort_.used += (end - free) * step / 2;
   events.clear();
   for (std::int64_t at = free; at != end; at += step) {
-    visited_[order_[at]] == walks_ ? events.push_back(order_[at]) : put(order_[at]);
+    if (visited_[order_[at]] == walks_) {
+      events.push_back(order_[at]);
+    } else {
+      put(order_[at]);
+    }
   }
   for (const std::uint32_t event : events) put(event);
   for (auto event = events.rbegin(); event != events.rend(); ++event) {

@@ -23,7 +23,11 @@ class Canceller {
   void ask_later() {
     timer_ = world_.tasks.call_at(world_.clock.now() + kAskIfWantedEvery, [this] {
       timer_ = {};
-      options_.is_wanted() ? ask_later() : call_.cancel();
+      if (options_.is_wanted()) {
+        ask_later();
+      } else {
+        call_.cancel();
+      }
     });
   }
 

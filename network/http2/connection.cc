@@ -20,7 +20,11 @@ constexpr Duration kFirstProbeAfter = milliseconds(5);
 
 template <class Command>
 void Connection::run(Command command) {
-  loan_ == nullptr ? command(session_) : loan_->run(std::move(command));
+  if (loan_ == nullptr) {
+    command(session_);
+  } else {
+    loan_->run(std::move(command));
+  }
 }
 
 Connection::Connection(World& world, Session::Side side, const Limits& limits,

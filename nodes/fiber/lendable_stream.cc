@@ -172,13 +172,21 @@ Status LendableStream::write(Yield& yield, BytesView bytes) {
 
 void LendableStream::finish_writing() {
   has_ended_ = has_finished_ = true;
-  loan_ == nullptr ? inner_->finish_writing() : loan_->recall();
+  if (loan_ == nullptr) {
+    inner_->finish_writing();
+  } else {
+    loan_->recall();
+  }
 }
 
 void LendableStream::reset() {
   has_ended_ = true;
   if (std::exchange(was_reset_, true)) return;
-  loan_ == nullptr ? inner_->reset() : loan_->reset();
+  if (loan_ == nullptr) {
+    inner_->reset();
+  } else {
+    loan_->reset();
+  }
   has_input_.set();
   has_sent_.set();
 }

@@ -75,7 +75,13 @@ bool Attendance::admit(NodeId from, BytesView& payload) {
   const raft::GroupIdentity senders = stamp ? stamp->identity : raft::GroupIdentity();
   if (joined && !group_->identity() && senders != joined && (senders || !payload.empty()))
     return false;
-  if (founding_) stamp ? founding_->receive(from, *stamp) : founding_->receive_unstamped(from);
+  if (founding_) {
+    if (stamp) {
+      founding_->receive(from, *stamp);
+    } else {
+      founding_->receive_unstamped(from);
+    }
+  }
   // A store has no claim on a member that it has removed, whose address may now be a founder's.
   if (senders && !stamp->seat && !group_->identity() && !options().join && options().greeted)
     return false;

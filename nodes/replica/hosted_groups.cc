@@ -89,7 +89,11 @@ void HostedGroups::apply_loop(Yield& yield) {
       applied.clear();
     }
     if (HostedGroup* const group = node_->find(*id)) group->apply_next(yield);
-    node_->to_apply.empty() ? applied.clear() : applied.push_back(*id);
+    if (node_->to_apply.empty()) {
+      applied.clear();
+    } else {
+      applied.push_back(*id);
+    }
   }
 }
 

@@ -353,7 +353,11 @@ class DiskStorage final : public Storage {
 
   Status apply(Yield& yield, const std::vector<Row>& rows) {
     for (const Row& row : rows) {
-      row.value ? engine_->put(row.name, *row.value) : engine_->erase(row.name);
+      if (row.value) {
+        engine_->put(row.name, *row.value);
+      } else {
+        engine_->erase(row.name);
+      }
     }
     Bytes index;
     append_number(index, last_.value);

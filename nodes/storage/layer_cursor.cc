@@ -34,19 +34,41 @@ class LayerCursor final : public Cursor {
     below_->seek_before(key);
     settle();
   }
-  void next() override { is_forward_ ? advance() : seek(Bytes(key()) + '\0'); }
-  void previous() override { is_forward_ ? seek_before(Bytes(key())) : advance(); }
+  void next() override {
+    if (is_forward_) {
+      advance();
+    } else {
+      seek(Bytes(key()) + '\0');
+    }
+  }
+  void previous() override {
+    if (is_forward_) {
+      seek_before(Bytes(key()));
+    } else {
+      advance();
+    }
+  }
   bool valid() const override { return reads_->failure && (is_above_ || below_->valid()); }
   BytesView key() const override { return is_above_ ? above_.key() : below_->key(); }
   BytesView value() const override { return is_above_ ? value_ : below_->value(); }
 
  private:
   void advance() {
-    is_above_ ? pass_above() : step(*below_);
+    if (is_above_) {
+      pass_above();
+    } else {
+      step(*below_);
+    }
     settle();
   }
 
-  void step(auto& side) const { is_forward_ ? side.next() : side.previous(); }
+  void step(auto& side) const {
+    if (is_forward_) {
+      side.next();
+    } else {
+      side.previous();
+    }
+  }
 
   void pass_above() {
     if (hides_below_) step(*below_);

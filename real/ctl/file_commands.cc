@@ -187,7 +187,11 @@ Report run_backup(Remote& remote, const FileFlags& asked) {
   std::uint64_t bytes = 0;
   Progress progress(/*prints_lines=*/!file);
   remote.kind().backup(remote, [&](BytesView piece) {
-    file ? file->append(piece) : print_now(piece);
+    if (file) {
+      file->append(piece);
+    } else {
+      print_now(piece);
+    }
     bytes += piece.size();
     progress.show("saved " + size_text(bytes));
   });

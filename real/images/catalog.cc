@@ -59,7 +59,11 @@ struct LayoutReader {
       if (!tag.empty())
         names.push_back(tag.find_first_of(":/") == tag.npos ? repository + ":" + tag : tag);
       const json manifest = parse_json_or_throw(read_verified(read, path_of_blob(descriptor)));
-      manifest.contains("manifests") ? add_index(manifest, names) : add_image(manifest, names);
+      if (manifest.contains("manifests")) {
+        add_index(manifest, names);
+      } else {
+        add_image(manifest, names);
+      }
     }
   }
 

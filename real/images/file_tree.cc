@@ -122,8 +122,11 @@ FileTable FileTree::write(const std::string& root) {
     } else if (S_ISLNK(mode)) {
       fs::create_symlink(file.content, real);
     } else if (S_ISREG(mode)) {
-      file.facts.number == 0 ? fs::rename(file.content, real)
-                             : fs::create_hard_link(file.content, real);
+      if (file.facts.number == 0) {
+        fs::rename(file.content, real);
+      } else {
+        fs::create_hard_link(file.content, real);
+      }
       file.content = real;
     } else if (!S_ISFIFO(mode)) {
       continue;

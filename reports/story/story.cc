@@ -91,7 +91,11 @@ class Narrator {
     }
     while (has_room() && add_best()) {
     }
-    run_.stalls.empty() ? mark_decisive() : fold_healthy_past();
+    if (run_.stalls.empty()) {
+      mark_decisive();
+    } else {
+      fold_healthy_past();
+    }
     std::vector<Why::Step> steps;
     for (auto& [index, step] : lines_) steps.push_back(std::move(step));
     if (std::optional<Why::Step> step = repetition()) steps.push_back(std::move(*step));

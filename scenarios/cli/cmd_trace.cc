@@ -43,7 +43,11 @@ Exit run_trace(const Program& program, const TraceArguments& arguments) {
   }
   const std::string text = arguments.format == "shiviz" ? reports::shiviz_log(run->trace)
                                                         : reports::perfetto_trace(*run);
-  arguments.format == "shiviz" ? print_text("%s", text.c_str()) : print_json_text(text);
+  if (arguments.format == "shiviz") {
+    print_text("%s", text.c_str());
+  } else {
+    print_json_text(text);
+  }
   if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return Exit::kPassed;
   complain("cannot write the trace to standard output");
   return Exit::kInfrastructure;

@@ -138,8 +138,11 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
     return Exit::kNothingRan;
   }
   if (is_json || options.futures > 0) {
-    is_json ? print_json_text(reports::why_json(*why))
-            : print_text("%s", reports::why_text(*why).c_str());
+    if (is_json) {
+      print_json_text(reports::why_json(*why));
+    } else {
+      print_text("%s", reports::why_text(*why).c_str());
+    }
   } else {
     print_text("To see when the failure became likely, add --futures 8.\n");
   }

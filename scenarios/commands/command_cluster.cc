@@ -108,7 +108,11 @@ void CommandCluster::start_everything() {
   if (!scenario().has_crash_points()) return host_->begin(command_->work(), end);
   if (!crash().is_drawn()) return give_up("the work has fewer cases than the number of this seed");
   if (!crash().missing.empty()) return give_up(crash().missing);
-  crash().failing_call ? fail_call() : check_power_loss();
+  if (crash().failing_call) {
+    fail_call();
+  } else {
+    check_power_loss();
+  }
 }
 
 std::unique_ptr<hosts::Process> CommandCluster::execute(NodeId /*node*/, const std::string& line,
@@ -170,7 +174,11 @@ void CommandCluster::check_next_disk() {
   host_->begin(command_->check(crashed_->disk, printed_), [this](Outcome check) {
     if (afterwards_ == crash::Afterwards::kRestartFromCache)
       add_disk(crash::Afterwards::kLossAfterRecovery, without_unsynced(*check.disk));
-    disks_.empty() || !check.has_succeeded() ? end_with(std::move(check)) : check_next_disk();
+    if (disks_.empty() || !check.has_succeeded()) {
+      end_with(std::move(check));
+    } else {
+      check_next_disk();
+    }
   });
 }
 
@@ -208,7 +216,11 @@ void CommandCluster::revise_verdict(RunResult& result) const {
     return tally_.add_doubts(result);
   }
   const bool is_judged = crashed_ && (last_->end || last_->stopped->kind == "hang");
-  is_judged ? judge_check(result) : judge_test(result);
+  if (is_judged) {
+    judge_check(result);
+  } else {
+    judge_test(result);
+  }
   last_->remarks.add_to(result);
   tally_.add_doubts(result);
 }

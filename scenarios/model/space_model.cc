@@ -206,7 +206,11 @@ class SpaceState final : public ValueState {
     for (const bool is_put : {true, false}) {
       if (data_ == (is_put ? capacity_ : 0) || !(has_peers_ || accepts(is_put))) continue;
       if (!choice.offer(is_put ? "a client puts a value" : "a client deletes a value")) continue;
-      has_peers_ ? commit(is_put) : execute(is_put);
+      if (has_peers_) {
+        commit(is_put);
+      } else {
+        execute(is_put);
+      }
       return true;
     }
     return false;

@@ -248,7 +248,11 @@ bool Advisee::accept_loss(const Advice& advice, Machine* machine) {
   const bool recovers = advice.action == Action::kRecover || advice.action == Action::kRecoverAside;
   if (recovers && (machine == nullptr || !advice.node)) return false;
   if (hands_.may_have_lost_writes()) {
-    machine != nullptr ? hands_.accept_loss_at(*machine) : console_.judge.give_up_all();
+    if (machine != nullptr) {
+      hands_.accept_loss_at(*machine);
+    } else {
+      console_.judge.give_up_all();
+    }
   }
   if (!recovers) {
     console_.send(advice);

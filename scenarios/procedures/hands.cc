@@ -179,7 +179,11 @@ void Hands::accept_loss_at(const Machine& machine) {
   const bool has_all =
       members_.contains(machine.id) && !destroyed_.contains(machine.id) &&
       (!(site_.kind.has_partitions() || site_.kind.is_ring()) || members_.size() <= 3);
-  has_all ? console_.judge.give_up_except(settled_) : console_.judge.give_up_all();
+  if (has_all) {
+    console_.judge.give_up_except(settled_);
+  } else {
+    console_.judge.give_up_all();
+  }
 }
 
 void Hands::restore(Machine& machine) {

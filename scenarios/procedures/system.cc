@@ -75,7 +75,11 @@ class Client final : public Node {
       } else {
         Console console(yield, context_.world, (*cluster)->site, (*cluster)->judge,
                         context_.slot.id);
-        context_.slot.id == 1 ? operate(yield, console) : use(yield, console, **cluster);
+        if (context_.slot.id == 1) {
+          operate(yield, console);
+        } else {
+          use(yield, console, **cluster);
+        }
         (*cluster)->is_over = true;
       }
       context_.slot.done = true;

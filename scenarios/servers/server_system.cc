@@ -254,7 +254,11 @@ System with_servers(System store) {
     return preparations->recording_of(scenario).draw(seed);
   };
   store.keep_contract = [usual = store.keep_contract](Scenario& drawn) {
-    drawn.subject().is_foreign ? remove_idle_draws(drawn) : usual(drawn);
+    if (drawn.subject().is_foreign) {
+      remove_idle_draws(drawn);
+    } else {
+      usual(drawn);
+    }
   };
   return store;
 }

@@ -34,7 +34,11 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
     for (; step; step = read_step(buffer)) {
       if (step->wants_stacks) throw Stopped{"stacks", "", stacks_of_program(program)};
       try {
-        step->writes_cores ? cores.dump_all(program) : program.run(*step);
+        if (step->writes_cores) {
+          cores.dump_all(program);
+        } else {
+          program.run(*step);
+        }
         write_all(STDOUT_FILENO, core_lines(cores.take_written()));
       } catch (const Stopped& stopped) {
         cores.dump_hang(program, stopped);

@@ -25,7 +25,11 @@ void expect_newest_is_needed(MemoryDisk& disk, const Written& written) {
   trace::NullSink sink;
   Records replayed;
   for (const bool is_emptied : {true, false}) {
-    is_emptied ? disk.set_bytes(path, "") : disk.drop(path);
+    if (is_emptied) {
+      disk.set_bytes(path, "");
+    } else {
+      disk.drop(path);
+    }
     disk.reset_calls();
     const auto opened = open_log(disk, sink, replayed);
     ASSERT_FALSE(opened);

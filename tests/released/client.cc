@@ -110,7 +110,11 @@ int main(int argc, char** argv) {
   const client::Options options = options_of(argc, argv);
   (*world)->world().tasks.spawn("client", [&, &ports = (*world)->world()](Yield& yield) {
     Session session(ports, options);
-    std::string(argv[1]) == "fill" ? session.fill(yield) : session.check(yield);
+    if (std::string(argv[1]) == "fill") {
+      session.fill(yield);
+    } else {
+      session.check(yield);
+    }
     check_status(ports, yield, options);
     done = true;
   });

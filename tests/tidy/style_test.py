@@ -1,9 +1,11 @@
-"""What a program can check of the style: sizes, READMEs, names in pages, dead files, left-overs.
+"""What a program can check of the style: sizes, READMEs, names in pages, dead files, left-overs,
+and `?:` as a statement.
 
 Sizes have a ratchet: style_ratchet.txt lists what was too large when the rule came. It may only
 shrink; `style_test.py --shrink` writes down what has become smaller, and lets nothing grow.
 """
 
+import dataclasses
 import posixpath
 import re
 import sys
@@ -12,6 +14,7 @@ import unittest
 import tree
 
 RATCHET = f"{tree.HERE}/style_ratchet.txt"
+UNLINTED = f"{tree.HERE}/unlinted.txt"
 COLUMNS_MAX = 100
 LINES_MAX = 600
 FUNCTION_LINES_MAX = 70
@@ -37,6 +40,11 @@ DESIGN_SECTION = "## How it works"
 # Not after a slash, which would make it part of another project's address, except in `../`.
 PAGE_IN_TEXT = re.compile(r"(?:(?<![\w/-])|(?<=\.\./)|(?<=\\n))(docs/[\w/-]+\.\w+)(?:#([\w-]+))?")
 FUNCTION_IN_TEXT = re.compile(r"`(?:\w+::)?([A-Z]\w*)::([a-z]\w*)`")
+DIRECTIVE = re.compile(r"^[ \t]*#(?:.*\\\n)*.*", re.M)
+CODE_TOKEN = re.compile(r"\w+|::|<<=|>>=|[=!<>]=|\S")
+CONTROLS = {"if", "constexpr", "for", "while", "switch"}
+# After one of these, a statement uses the value of what follows.
+USES_VALUE = {"=", "<<=", ">>=", "return", "co_return", "throw"}
 
 
 def excess(tree_):
@@ -119,6 +127,52 @@ def check_left_overs(tree_):
         for number, line in enumerate(tree_.lines(path), 1):
             findings += [f"{path}:{number}: {what}"
                          for pattern, what in LEFT_OVERS if pattern.search(line)]
+    return findings
+
+
+@dataclasses.dataclass
+class Statement:
+    """What has been read since the last `;`, within one pair of brackets."""
+
+    is_head: bool = False  # the brackets are those of `if (...)` or its kin
+    uses_value: bool = False
+    question: int | None = None  # the offset of a `?` whose value nothing uses
+
+
+def conditional_statements(code):
+    """The offset of the `?` in each statement of the form `a ? b : c;`."""
+    nesting = [Statement()]
+    previous = ""
+    for match in CODE_TOKEN.finditer(DIRECTIVE.sub(lambda one: tree.blank(one[0]), code)):
+        token, statement = match[0], nesting[-1]
+        if token in ("(", "[", "{"):
+            nesting.append(Statement(is_head=token == "(" and previous in CONTROLS))
+        elif token in (")", "]", "}") and len(nesting) > 1:
+            closed = nesting.pop()
+            if closed.is_head:
+                nesting[-1] = Statement()
+        elif token == ";":
+            if statement.question is not None and not statement.is_head:
+                yield statement.question
+            nesting[-1] = Statement(is_head=statement.is_head)
+        elif token in USES_VALUE:
+            statement.uses_value = True
+        elif token == "?" and not statement.uses_value and statement.question is None:
+            statement.question = match.start()
+        previous = token
+
+
+def check_conditional_statements(tree_):
+    """`?:` chooses a value. A choice between two actions is an `if`."""
+    exempt = {path for _, path in tree.rows(tree_.texts.get(UNLINTED, ""))}
+    findings = []
+    for path in tree_.sources():
+        if path in exempt or "?" not in tree_.texts[path]:
+            continue
+        code = tree.code_of(tree_.texts[path])
+        for offset in conditional_statements(code):
+            number = code.count("\n", 0, offset) + 1
+            findings.append(f"{path}:{number}: `?:` is used as a statement; write `if` and `else`")
     return findings
 
 
@@ -259,6 +313,9 @@ class ThisTree(unittest.TestCase):
     def test_nothing_is_left_over(self):
         self.none(check_left_overs(self.tree))
 
+    def test_no_statement_is_a_conditional_expression(self):
+        self.none(check_conditional_statements(self.tree))
+
     def test_documents_name_what_is_there(self):
         self.none(check_paths_in_documents(self.tree))
 
@@ -311,6 +368,26 @@ class BadSamples(unittest.TestCase):
                 self.assertEqual(len(check_left_overs(tree.Tree({"a/x.md": line + "\n"}))), 1)
         good = "/workloads/0 and docs/work/x, a == b, <<<<<<\n=====\n"
         self.assertEqual(check_left_overs(tree.Tree({"a/x.md": good})), [])
+
+    def test_conditional_statements(self):
+        def check(body, others=None):
+            files = {"a/x.cc": f"void f() {{\n{body}\n}}\n", **(others or {})}
+            return check_conditional_statements(tree.Tree(files))
+
+        for bad in ["a ? b() : c();", "!a&& b->c ? d(e)\n  : f(G{1, 2});", "a == b ? ++c : ++d;",
+                    "a ? b = 1 : c = 2;", "if (int a = b()) a ? c() : d();", "(a) ? b() : c();",
+                    "for (a = 0; a < 2; ++a) a ? b() : c();", "if (a) { b = 1; } c ? d() : e();",
+                    "auto a = [&] { b ? c() : d(); };", "return a([=] { b ? c() : d(); });",
+                    "case 1: a ? b() : c ? d() : e();", "a <= b ? c() : d();"]:
+            with self.subTest(bad=bad):
+                self.one(check(bad), "a/x.cc:2: `?:` is used as a statement")
+        for good in ["a = b ? c : d;", "a += b ? c : d;", "a <<= b ? 1 : 2;", "return a ? b : c;",
+                     "a(b ? c : d);", "(a ? b : c).d();", "A a{b ? c : d};", "a[b ? 0 : 1]++;",
+                     "throw a ? b : c;", "a = B{c} == d ? e : f;", "for (; a ? b : c;) d();",
+                     'a("b ? c : d;");  // e ? f : g;', "#define A(b) \\\n  b ? c : d\ne();"]:
+            with self.subTest(good=good):
+                self.assertEqual(check(good), [])
+        self.assertEqual(check("a ? b() : c();", {UNLINTED: "a/x.cc\n"}), [])
 
     def test_documents(self):
         files = {"tests/a/x_test.cc": "", "sim/b/y.h": ""}

@@ -83,7 +83,11 @@ bool JsonWriter::append_member(Bytes& json, Object& object) {
   if (!value || is_left_out(field, *value)) return true;
   json += std::exchange(object.has_members, true) ? ",\"" : "{\"";
   json.append(field.name).append("\":");
-  field.is_repeated ? append_element(json, object, "[") : begin_value(json, field, *value);
+  if (field.is_repeated) {
+    append_element(json, object, "[");
+  } else {
+    begin_value(json, field, *value);
+  }
   return true;
 }
 

@@ -83,7 +83,11 @@ bool LeaseKeeper::follow_log() {
   // Deadlines hold for one term. Between two terms of this member, another leader may have renewed
   // any lease.
   if (term != live_.leases.leading()) {
-    term ? live_.leases.lead(world_.clock.now(), term) : live_.leases.follow();
+    if (term) {
+      live_.leases.lead(world_.clock.now(), term);
+    } else {
+      live_.leases.follow();
+    }
   }
   if (!term || group_.applied() < group_.core()->base().index) return false;
   unapplied_.follow(*group_.core(), group_.applied());

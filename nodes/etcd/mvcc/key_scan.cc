@@ -88,7 +88,11 @@ bool KeyScan::next() {
 void KeyScan::leave_absent_key() {
   if (!walk_ && gaps_.gaps != nullptr) walk_ = std::make_unique<GapWalk>(*backend_, gaps_, at_);
   const std::optional<Bytes> next = walk_ ? walk_->pass(group_) : std::nullopt;
-  next ? cursor_->seek(*next) : leave_group();
+  if (next) {
+    cursor_->seek(*next);
+  } else {
+    leave_group();
+  }
 }
 
 bool KeyScan::skip_to(BytesView key) {

@@ -69,7 +69,11 @@ class Unfinished::EarlierCursor final : public Cursor {
       const BytesView key = at_->key();
       if (!request_.is_new_history(key) && !request_.kept_.contains(key)) return;
       // The new changes are the last ones, and the record of the state follows them.
-      key.starts_with(kChanges) ? at_->seek(kStateKey) : at_->next();
+      if (key.starts_with(kChanges)) {
+        at_->seek(kStateKey);
+      } else {
+        at_->next();
+      }
     }
   }
 

@@ -205,8 +205,11 @@ void Machine::read_for_client(BytesView request, const Cancellation& cancellatio
     return done(read_accounts(accounts_, caller, read->message, revision()));
   }
   const access::Denied denial = check_permissions(accounts_, caller, *read, nullptr);
-  denial ? done(denied(revision(), *denial))
-         : read_store_for_client(request, cancellation, std::move(done));
+  if (denial) {
+    done(denied(revision(), *denial));
+  } else {
+    read_store_for_client(request, cancellation, std::move(done));
+  }
 }
 
 machine::Answer Machine::answer_read(mvcc::Store& store, BytesView request) {

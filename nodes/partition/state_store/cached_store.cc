@@ -40,7 +40,11 @@ class CachedStore final : public StateStore {
       const auto own = view_of(world_, **found)->get(yield, kCacheVersionKey);
       if (own && own->has_value() && *own == *version) cache_ = std::move(*found);
     }
-    cache_ == nullptr ? empty_cache(yield) : world_.trace.reached(kCacheKept);
+    if (cache_ == nullptr) {
+      empty_cache(yield);
+    } else {
+      world_.trace.reached(kCacheKept);
+    }
     return {};
   }
 

@@ -202,7 +202,13 @@ std::shared_ptr<View> view_of(World& world, const storage::Engine& engine) {
 }
 
 Status commit_to(Yield& yield, storage::Engine& engine, const Writes& writes) {
-  for (const auto& [key, value] : writes) value ? engine.put(key, *value) : engine.erase(key);
+  for (const auto& [key, value] : writes) {
+    if (value) {
+      engine.put(key, *value);
+    } else {
+      engine.erase(key);
+    }
+  }
   return engine.commit(yield);
 }
 

@@ -79,7 +79,13 @@ class Doctor {
   }
 
   Diagnosis run() {
-    for (const Report& one : reports_) one.waits_for.empty() ? examine(one) : examine_waiting(one);
+    for (const Report& one : reports_) {
+      if (one.waits_for.empty()) {
+        examine(one);
+      } else {
+        examine_waiting(one);
+      }
+    }
     for (const Report* const one : side_.reports) examine_callers(*one);
     // This may end the doubts of the nodes that wait.
     std::stable_partition(result_.findings.begin(), result_.findings.end(), [](const Finding& one) {

@@ -93,7 +93,11 @@ void ScriptRun::note_restart(NodeId node) {
   // stays 0, and the node has all of START_WITHIN again.
   NodeState& state = nodes_.at(node);
   if (phase_ == Phase::kStart && !state.exit) began_[Phase::kStart] = now();
-  phase_ == Phase::kStart ? script_.forget(node) : script_.note_start(node);
+  if (phase_ == Phase::kStart) {
+    script_.forget(node);
+  } else {
+    script_.note_start(node);
+  }
   if (std::exchange(state.is_exit_by_policy, false) && phase_ != Phase::kStart)
     ++restarts_by_policy_;
   world_.clients.all_dead_since.reset();

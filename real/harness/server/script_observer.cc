@@ -198,7 +198,11 @@ void ScriptObserver::observe(Yield& yield, NodeId node) {
     if (file_.knows_leader() && is_up && (is_ready || seen.was_ready))
       leads = run(yield, node, "leader", limit);
     if (starts != seen.starts) continue;  // the answers may be of its former process
-    leads == true ? leaders_.note_leader(node) : leaders_.note_silence(node);
+    if (leads == true) {
+      leaders_.note_leader(node);
+    } else {
+      leaders_.note_silence(node);
+    }
     if (leads == false && is_ready) leaders_.note_follower(node);
     seen = {is_ready, asked, starts, is_ready || seen.was_ready};
     if (is_ready && was_member && is_member(node) && joining_.erase(node) > 0) moving_.erase(node);

@@ -227,7 +227,11 @@ void decide(const RunEnd& end, const scenarios::Recorder& recorder, RunResult& r
     return give(RunVerdict::kIndeterminate, {found->property, found->sentence, {}});
   const std::optional<std::string> why =
       end.needs_operations ? scenarios::vacuous(result) : std::nullopt;
-  why ? give(RunVerdict::kIndeterminate, {"vacuous", *why, {}}) : give(RunVerdict::kPass, {});
+  if (why) {
+    give(RunVerdict::kIndeterminate, {"vacuous", *why, {}});
+  } else {
+    give(RunVerdict::kPass, {});
+  }
 }
 
 std::vector<std::string> cautions_about_absence(const scenarios::Stages& stages,

@@ -197,8 +197,13 @@ class PartitionAdmin final : public ChoosingLoop {
     if (!context_.faults_over && !resets) {
       while (++next != all.end() && next->id() == 0 && !one_in(4)) gap.set_end(next->end());
       const Bytes key = draw_boundary();
-      if (key > gap.start() && reference::lies_in(key, gap) && one_in(3))
-        one_in(2) ? gap.set_start(key) : gap.set_end(key);
+      if (key > gap.start() && reference::lies_in(key, gap) && one_in(3)) {
+        if (one_in(2)) {
+          gap.set_start(key);
+        } else {
+          gap.set_end(key);
+        }
+      }
     }
     mkv::AddPartitionRequest add = draw_add(gap);
     if (resets || (context_.faults_over && may_lose_a_node(scenario_))) {
@@ -306,7 +311,11 @@ class PartitionAdmin final : public ChoosingLoop {
       move.add_nodes(1);
     }
     if (one_in(3)) move.add_nodes(kNoSuchNode);
-    one_in(2) ? remove.set_start(one.start()) : remove.clear_id();
+    if (one_in(2)) {
+      remove.set_start(one.start());
+    } else {
+      remove.clear_id();
+    }
     promotion.set_node(kNoSuchNode);
     promotion.set_group(one.group());
     snapshot.set_path(one_in(4) ? std::string(201, 'n') : pick(std::array{"", ".n", "a/b", "\n"}));

@@ -77,8 +77,11 @@ class AppendClient : public ClientLoop {
     mkv::TxnRequest request;
     std::vector<Value> called;
     for (const auto& [key, appended] : steps) {
-      appended ? add_operation(request, key, "append", std::to_string(*appended) + ",")
-               : add_operation(request, key);
+      if (appended) {
+        add_operation(request, key, "append", std::to_string(*appended) + ",");
+      } else {
+        add_operation(request, key);
+      }
       called.push_back(appended ? txn_step("append", key, Value(*appended))
                                 : txn_step("r", key, Value()));
     }

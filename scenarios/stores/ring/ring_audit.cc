@@ -107,7 +107,13 @@ void RingAudit::begin_write(NodeId node, const std::vector<ring::Row>& rows) {
     const std::optional<Bytes> stored = row.value ? row.value : disk.durable(row.name);
     const auto entry = stored ? ring::decode_entry(*stored) : std::nullopt;
     if (!entry) continue;
-    if (is_copy) row.value ? check_new_copy(node, *entry) : check_removed_copy(node, *entry);
+    if (is_copy) {
+      if (row.value) {
+        check_new_copy(node, *entry);
+      } else {
+        check_removed_copy(node, *entry);
+      }
+    }
     if (!is_copy && !row.value) check_removed_hint(node, row.name, *entry);
     adds_copies = adds_copies || (is_copy && row.value);
   }

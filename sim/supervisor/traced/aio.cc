@@ -178,9 +178,10 @@ void Aio::submit(const Thread& thread, const std::shared_ptr<Context>& context, 
   ++context->in_flight;
   if (!mirror_.is_on_disk(file) || !has_tag(file, kDirect)) return carry_out(request);
   const auto later = [this, request](const file_note::Done&) { carry_out(request); };
-  !is_write&& file.record->has_lost_pages
-      ? mirror_.request_eviction(file, later)
-      : mirror_.request(file_note::Wait{mirror_.target_of(file), ""}, later);
+  PLUMB_ASSERT(file.record != nullptr, "a regular file on the disk has no record");
+  // With O_DIRECT, a read must return the disk's bytes. The cache has others if a sync has failed.
+  if (!is_write && file.record->has_lost_pages) return mirror_.request_eviction(file, later);
+  mirror_.request(file_note::Wait{mirror_.target_of(file), ""}, later);
 }
 
 void Aio::carry_out(const std::shared_ptr<Request>& request) {
@@ -202,7 +203,11 @@ void Aio::carry_out(const std::shared_ptr<Request>& request) {
     }
     const PlannedWrite write = write_bytes(mirror_, thread->process, file, access,
                                            gather(*thread, transfer, 0, access.size));
-    write.needs_sync ? sync(request, write.scope(), write.size) : complete(*request, write.size);
+    if (write.needs_sync) {
+      sync(request, write.scope(), write.size);
+    } else {
+      complete(*request, write.size);
+    }
   } catch (const CallError& error) {
     complete(*request, -error.number);
   } catch (const BadAddress&) {
@@ -256,7 +261,11 @@ void Aio::get_events(Thread& thread, const Call& call) {
                    {reinterpret_cast<const char*>(&event), sizeof event});
     }
     thread.store(context.ring + offsetof(RingHeader, head), head);
-    given > 0 ? program_.scheduler.count_progress() : program_.scheduler.count_empty_poll();
+    if (given > 0) {
+      program_.scheduler.count_progress();
+    } else {
+      program_.scheduler.count_empty_poll();
+    }
     thread.answer(given);
   };
   if (count() >= least || (deadline && deadline <= program_.scheduler.now())) return give();

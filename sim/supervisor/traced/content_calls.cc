@@ -140,8 +140,11 @@ bool handle_content_call(Mirror& mirror, Thread& thread, const Call& call) {
     case SYS_syncfs: sync_file(mirror, thread, call); break;
     case SYS_sync:
       thread.answer(0);
-      mirror.host.is_server() ? mirror.sync_all(thread)
-                              : mirror.ask(thread, file_note::SyncServers{0});
+      if (mirror.host.is_server()) {
+        mirror.sync_all(thread);
+      } else {
+        mirror.ask(thread, file_note::SyncServers{0});
+      }
       break;
     default: return false;
   }

@@ -125,7 +125,11 @@ bool handle_futex_call(Program& program, Thread& thread, const Call& call) {
   }
   thread.answer(count);
   // The C library wakes nobody after each lazy initialization, such as that of a logger.
-  count > 0 ? scheduler.yield() : scheduler.count_glance();
+  if (count > 0) {
+    scheduler.yield();
+  } else {
+    scheduler.count_glance();
+  }
   return true;
 }
 

@@ -82,8 +82,11 @@ void uncover(const fs::path& folder, const fs::path& name) {
   std::error_code error;
   if (fs::is_symlink(name, error)) return fs::copy_symlink(name, folder / name, error);
   if (fs::is_socket(name, error) || fs::is_fifo(name, error)) return;
-  fs::is_directory(name, error) ? fs::create_directory(folder / name, error)
-                                : write_file(folder / name, "");
+  if (fs::is_directory(name, error)) {
+    fs::create_directory(folder / name, error);
+  } else {
+    write_file(folder / name, "");
+  }
   bind_mount(name, folder / name);
 }
 

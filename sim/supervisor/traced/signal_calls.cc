@@ -119,8 +119,11 @@ void translate_signal_records(Program& program, const Thread& thread, Word addre
 bool handle_signal_call(Program& program, Thread& thread, const Call& call) {
   switch (call.number) {
     case SYS_kill:
-      call.int_arg(0) > 0 ? signal_one(program, thread, call, 1, false)
-                          : signal_group(program, thread, call);
+      if (call.int_arg(0) > 0) {
+        signal_one(program, thread, call, 1, false);
+      } else {
+        signal_group(program, thread, call);
+      }
       break;
     case SYS_rt_sigqueueinfo: signal_one(program, thread, call, 1, false); break;
     case SYS_tkill: signal_one(program, thread, call, 1, true); break;

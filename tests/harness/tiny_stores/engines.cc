@@ -335,7 +335,11 @@ class Snapshot final : public WithBug {
 
   std::vector<Element> recover() override {
     elements_ = read_file("state");
-    is_sealed(elements_) ? elements_.pop_back() : elements_.clear();
+    if (is_sealed(elements_)) {
+      elements_.pop_back();
+    } else {
+      elements_.clear();
+    }
     sync_folder();
     return elements_;
   }

@@ -121,7 +121,11 @@ RealOutcome RealFileSystem::crash_after(const Calls& calls, std::uint64_t seed) 
   RealOutcome outcome;
   {
     Caller caller([&](bool has_errors) {
-      has_errors ? device_->begin_errors(kShares[seed / 4 % 4]) : device_->end_errors();
+      if (has_errors) {
+        device_->begin_errors(kShares[seed / 4 % 4]);
+      } else {
+        device_->end_errors();
+      }
     });
     caller.perform({"syncfs"});
     outcome.failures = caller.perform(calls);

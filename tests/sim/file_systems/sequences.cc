@@ -91,8 +91,11 @@ class Generator {
     if (way < 1) return add("write {} {}{} RWF_DSYNC FAIL", path, range, flag);
     add("write {} {}{}", path, range, flag);
     if (dice_.below(2) == 0) write();
-    way < 2 ? add("msync {} 0 12288 FAIL", path)
-            : add("{} {} FAIL", dice_.one_of({"fsync", "fdatasync"}), path);
+    if (way < 2) {
+      add("msync {} 0 12288 FAIL", path);
+    } else {
+      add("{} {} FAIL", dice_.one_of({"fsync", "fdatasync"}), path);
+    }
     last_file_ = path;
   }
 
@@ -237,7 +240,11 @@ class Generator {
       default: {
         const std::string path = new_name();
         const bool is_link = dice_.below(3) == 0;
-        is_link ? add("symlink {} target", path) : add("mkdir {}", path);
+        if (is_link) {
+          add("symlink {} target", path);
+        } else {
+          add("mkdir {}", path);
+        }
         names_[path] = is_link ? Kind::kLink : Kind::kFolder;
       }
     }
@@ -253,7 +260,11 @@ class Generator {
   // A file that gets its first name late, or loses a name while it is open.
   void use_unnamed_file() {
     const std::string path = dice_.below(3) == 0 ? any({Kind::kFile}) : "";
-    path.empty() ? add("tmpfile .") : add("hold {}", path);
+    if (path.empty()) {
+      add("tmpfile .");
+    } else {
+      add("hold {}", path);
+    }
     remove(path);
     last_file_ = "@";
     write();

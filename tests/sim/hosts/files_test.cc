@@ -134,7 +134,11 @@ for _ in range(1500):
     EXPECT_EQ(python(calls), "");
     const std::string before = run(kListFiles);
     if (round % 2 == 0) run("sync");
-    round % 2 == 0 ? simulation.power_loss(kServer) : simulation.kill(kServer);
+    if (round % 2 == 0) {
+      simulation.power_loss(kServer);
+    } else {
+      simulation.kill(kServer);
+    }
     EXPECT_EQ(run(kListFiles), before) << round;
   }
 }
@@ -251,7 +255,11 @@ TEST_F(Files, ThePagesOfAFailedSyncMayOutliveTheProcess) {
     simulation.set_disk_faults(kServer, {});
     simulation.kill(kServer);
     seen.insert(run("sync f; seq 2000 | cmp - f").empty());
-    round % 2 == 0 ? simulation.power_loss(kServer) : void(run("dd if=f iflag=nocache count=0"));
+    if (round % 2 == 0) {
+      simulation.power_loss(kServer);
+    } else {
+      run("dd if=f iflag=nocache count=0");
+    }
     EXPECT_NE(run("seq 2000 | cmp - f"), "");
   }
   EXPECT_EQ(seen.size(), 2);

@@ -144,7 +144,11 @@ TEST_F(Sockets, PortOfAKilledServerIsInUseForAMinute) {
   const std::string bind = "show(socket().bind, ('', 80))";
   for (const bool loses_power : {false, true}) {
     connect_and("c.recv(1); c.close()");
-    loses_power ? simulation.power_loss(kOne) : simulation.kill(kOne);
+    if (loses_power) {
+      simulation.power_loss(kOne);
+    } else {
+      simulation.kill(kOne);
+    }
     EXPECT_EQ(python(kOne, bind), loses_power ? "None;" : "EADDRINUSE;");
     pass(seconds(60));
     EXPECT_EQ(python(kOne, bind), "None;");

@@ -202,7 +202,11 @@ class AlarmsClient : public JudgingLoop {
 
   void try_permitted(Yield& yield) {
     if (held_->first != pb::NOSPACE) return;
-    one_in(4) ? store_.compact(yield, past(20)) : static_cast<void>(ask(yield, any_delete()));
+    if (one_in(4)) {
+      store_.compact(yield, past(20));
+    } else {
+      ask(yield, any_delete());
+    }
     expect(!was_refused_by_alarm(), kAlarms, "has refused to free space under NOSPACE");
   }
 

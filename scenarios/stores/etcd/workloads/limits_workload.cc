@@ -131,15 +131,22 @@ class LimitsClient : public JudgingLoop {
         put.set_key(key(0));
         put.set_value("both");
         put.set_lease(unique_number());
-        kind == 4 ? put.set_ignore_value(true) : put.set_ignore_lease(true);
+        if (kind == 4) {
+          put.set_ignore_value(true);
+        } else {
+          put.set_ignore_lease(true);
+        }
         return kind == 4 ? "value is provided" : "lease is provided";
       }
       case 6:
       case 7: {
         pb::RangeRequest& range = *operation.mutable_request_range();
         range.set_key(key(0));
-        kind == 6 ? range.set_sort_order(static_cast<pb::RangeRequest::SortOrder>(3))
-                  : range.set_sort_target(static_cast<pb::RangeRequest::SortTarget>(5));
+        if (kind == 6) {
+          range.set_sort_order(static_cast<pb::RangeRequest::SortOrder>(3));
+        } else {
+          range.set_sort_target(static_cast<pb::RangeRequest::SortTarget>(5));
+        }
         return "invalid sort option";
       }
       default: return "key not found";

@@ -126,8 +126,11 @@ void describe_interface(Thread& thread, unsigned request, Word address, Ip own) 
 bool handle_interface_ioctl(Thread& thread, const Call& call, Ip own) {
   const unsigned request = call.int_arg(1);
   if (request != SIOCGIFCONF && property_of(interfaces_with(own)[0], request).empty()) return false;
-  request == SIOCGIFCONF ? list_interfaces(thread, call.args[2], own)
-                         : describe_interface(thread, request, call.args[2], own);
+  if (request == SIOCGIFCONF) {
+    list_interfaces(thread, call.args[2], own);
+  } else {
+    describe_interface(thread, request, call.args[2], own);
+  }
   thread.answer(0);
   return true;
 }

@@ -307,7 +307,11 @@ void Network::retire(IpSocket& socket, int error) {
   // After a failure, the program can still read what has arrived.
   if (error == 0 || socket.is_closed) socket.inbox.clear();
   socket.inbox.shrink_to_fit();
-  error == 0 ? socket.end.close() : socket.end.reset();
+  if (error == 0) {
+    socket.end.close();
+  } else {
+    socket.end.reset();
+  }
   socket.error = error;
   socket.has_failed = error != 0;
   socket.state = IpSocket::kOver;

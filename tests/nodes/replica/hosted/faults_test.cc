@@ -18,7 +18,11 @@ class FaultyRun {
 
   void run() {
     for (int step = 0; step < 100; ++step) {
-      below(4) == 0 ? cause_fault() : make_request();
+      if (below(4) == 0) {
+        cause_fault();
+      } else {
+        make_request();
+      }
       pass(below(8) == 0 ? 300'000 : 8'000);
     }
     // A planned crash may still strike.

@@ -70,7 +70,11 @@ json carry_out(const json& plan) {
     const NodeId node(step.value("host", 1));
     std::string& text = texts.emplace_back();
     if (step.contains("end")) {
-      step["end"] == "power" ? simulation.power_loss(node) : simulation.kill(node);
+      if (step["end"] == "power") {
+        simulation.power_loss(node);
+      } else {
+        simulation.kill(node);
+      }
     } else if (step.contains("read")) {
       std::getline(std::ifstream(all->root_of(node) + step["read"].get<std::string>()), text, '\0');
     } else if (!results.contains("stopped")) {

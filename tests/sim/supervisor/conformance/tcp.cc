@@ -143,7 +143,11 @@ HOST_CASE(tcp_ends_before_accept) {
   for (const bool resets : {false, true}) {
     call_listener();
     write(client, "a", 1);
-    resets ? close_with_reset(client) : void(close(client));
+    if (resets) {
+      close_with_reset(client);
+    } else {
+      close(client);
+    }
     nap();
     accept_one();
     for (int i = 0; i < 2; ++i) SHOW(read(server, bytes, 9));

@@ -144,7 +144,14 @@ const std::map<std::string, void (*)()> kModes = {
     {"mutexes", deadlock_of_mutexes},
     {"endless", [] { start("looper", loop_for_ever), wait_for_input(); }},
     {"until-input", [] { start("waiter", wait_for_flag), wait_for_input(); }},
-    {"child", [] { fork() == 0 ? wait_for_flag() : wait_for_input(); }},
+    {"child",
+     [] {
+       if (fork() == 0) {
+         wait_for_flag();
+       } else {
+         wait_for_input();
+       }
+     }},
     {"counting",
      [] {
        for (set_flag_after(1); flag == 0;) counter = counter + 1;

@@ -312,7 +312,7 @@ void Session::retire(Call& call) {
   if (asking_ == call.id) asking_ = 0;
   // An assignment would keep the buffer.
   [[maybe_unused]] const MessageReader dropped = std::exchange(call.reader, MessageReader(0));
-  call.has_early = false;
+  call.has_unreserved = false;
   if (std::exchange(call.is_in_rooms, false)) memory_.rooms->release(call.id);
   call.sending_stall = nullptr;
   reserved_ -= std::exchange(call.reserved, 0);

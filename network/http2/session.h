@@ -202,8 +202,8 @@ class Session {
   // The budget of memory.
   bool serves_client() const { return side_ == Side::kServer && memory_.rooms; }
   // Counts what has arrived outside a long message. False when there is no room.
-  bool count_early(Call& call);
-  void shrink_early(Call& call);
+  bool count_unreserved(Call& call);
+  void shrink_unreserved(Call& call);
   // For a long message. False while it has to wait.
   bool ask_for_room(Call& call);
   void check_stalls_soon();

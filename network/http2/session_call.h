@@ -49,7 +49,7 @@ struct Session::Call {
   bool finished = false;  // nothing will be added to the queue
 
   std::size_t in_use = 0;        // the short message that was taken last
-  bool has_early = false;        // room for `untaken` and `in_use`
+  bool has_unreserved = false;   // room for `untaken` and `in_use`
   bool is_in_rooms = false;      // SessionMemory::rooms knows it
   Duration unfinished_for = {};  // since bytes of a message arrived
   // From SessionMemory::note_stall, until further bytes arrive or leave.

@@ -64,8 +64,8 @@ void SessionLoan::take(Report report, std::size_t received) {
   for (Note& note : report.notes) note(*this);
   for (Event& event : report.events) take(std::move(event));
   refused_.clear();
-  if (waiting_ && !connection_->rooms_->is_early_short())
-    send_to_thread([](Loan& loan) { of(loan).may_read_early_ = true; });
+  if (waiting_ && !connection_->rooms_->is_unreserved_budget_low())
+    send_to_thread([](Loan& loan) { of(loan).may_read_unreserved_ = true; });
   connection_->note_if_idle();
 }
 
@@ -77,8 +77,8 @@ void SessionLoan::take(Event event) {
 
 // The session has accepted these bytes without asking. Their note comes before the event of their
 // message, so a refused request still has no effect.
-void SessionLoan::take_early(CallId call, std::size_t bytes, bool is_short_message) {
-  if (connection_->rooms_->hold_early(call, bytes, is_short_message)) return;
+void SessionLoan::take_unreserved(CallId call, std::size_t bytes, bool is_small_message) {
+  if (connection_->rooms_->charge_unreserved(call, bytes, is_small_message)) return;
   refused_.insert(call);
   connection_->abort(call, no_memory_for_request());
 }
@@ -168,7 +168,7 @@ std::size_t SessionLoan::input_bytes_max() const { return session_.wants_input()
 
 void SessionLoan::receive(BytesView bytes) {
   session_.receive(clock_.now(), bytes);
-  may_read_early_ = false;
+  may_read_unreserved_ = false;
   report(bytes.size());
   if (session_.has_output() || session_.over()) return wake();
   arm_timer();
@@ -207,13 +207,13 @@ void SessionLoan::on_park() {
   timer_at_ = Instant::never();
 }
 
-bool SessionLoan::hold_early(CallId call, std::size_t bytes, bool is_short_message) {
-  note([=](SessionLoan& self) { self.take_early(call, bytes, is_short_message); });
+bool SessionLoan::charge_unreserved(CallId call, std::size_t bytes, bool is_small_message) {
+  note([=](SessionLoan& self) { self.take_unreserved(call, bytes, is_small_message); });
   return true;
 }
 
-void SessionLoan::shrink_early(CallId call, std::size_t bytes) {
-  note([=](SessionLoan& self) { self.connection_->rooms_->shrink_early(call, bytes); });
+void SessionLoan::shrink_unreserved(CallId call, std::size_t bytes) {
+  note([=](SessionLoan& self) { self.connection_->rooms_->shrink_unreserved(call, bytes); });
 }
 
 bool SessionLoan::ask(CallId call, std::size_t bytes) {

@@ -61,7 +61,7 @@ class SessionLoan final : public Loan, private CallRooms {
   void take(Report report, std::size_t received);
   void take(Event event);
   void take(const Progress& progress);
-  void take_early(CallId call, std::size_t bytes, bool is_short_message);
+  void take_unreserved(CallId call, std::size_t bytes, bool is_small_message);
   void on_return(bool has_ended) override;
 
   // -- On the thread.
@@ -82,9 +82,9 @@ class SessionLoan final : public Loan, private CallRooms {
   bool can_park() const override { return session_.can_move(); }
   void on_park() override;
 
-  bool hold_early(CallId call, std::size_t bytes, bool is_short_message) override;
-  void shrink_early(CallId call, std::size_t bytes) override;
-  bool is_early_short() const override { return !may_read_early_; }
+  bool charge_unreserved(CallId call, std::size_t bytes, bool is_small_message) override;
+  void shrink_unreserved(CallId call, std::size_t bytes) override;
+  bool is_unreserved_budget_low() const override { return !may_read_unreserved_; }
   bool ask(CallId call, std::size_t bytes) override;
   Room take(CallId) override { return nullptr; }  // the loop adds it to the event
   void release(CallId call) override;
@@ -110,7 +110,7 @@ class SessionLoan final : public Loan, private CallRooms {
   CallId asked_ = 0;
   CallId granted_ = 0;
   // While all calls wait for room, the loop permits each further read (Session::wants_input).
-  bool may_read_early_ = false;
+  bool may_read_unreserved_ = false;
   TimerId timer_;
   Instant timer_at_ = Instant::never();
 };

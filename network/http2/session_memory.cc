@@ -29,24 +29,24 @@ void Session::use_memory(SessionMemory memory) {
 
 // Flow control cannot hold these bytes back, because each call begins with an open window. Nor can
 // the server stop reading: the messages that have room share the connection.
-bool Session::count_early(Call& call) {
+bool Session::count_unreserved(Call& call) {
   const std::size_t bytes = call.untaken + call.in_use;
   const bool needs_room = serves_client() && bytes > kCallBufferBytes;
-  if (!std::exchange(call.has_early, needs_room) && !needs_room) return true;
+  if (!std::exchange(call.has_unreserved, needs_room) && !needs_room) return true;
   call.is_in_rooms = true;
-  return memory_.rooms->hold_early(call.id, needs_room ? bytes : 0,
-                                   call.reader.length() <= kShortBytes);
+  return memory_.rooms->charge_unreserved(call.id, needs_room ? bytes : 0,
+                                          call.reader.length() <= kShortBytes);
 }
 
-void Session::shrink_early(Call& call) {
-  if (call.has_early) memory_.rooms->shrink_early(call.id, call.untaken + call.in_use);
+void Session::shrink_unreserved(Call& call) {
+  if (call.has_unreserved) memory_.rooms->shrink_unreserved(call.id, call.untaken + call.in_use);
 }
 
 void Session::release_taken(CallId id) {
   Call* const call = find(id);
   if (call == nullptr) return;
   call->in_use = 0;
-  shrink_early(*call);
+  shrink_unreserved(*call);
 }
 
 bool Session::ask_for_room(Call& call) {
@@ -60,7 +60,7 @@ bool Session::ask_for_room(Call& call) {
 
 bool Session::wants_input() const {
   return asking_ == 0 || !serves_client() || waiting_.size() < calls_.size() || unread_ != 0 ||
-         !memory_.rooms->is_early_short();
+         !memory_.rooms->is_unreserved_budget_low();
 }
 
 void Session::check_stalls_soon() {

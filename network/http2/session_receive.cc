@@ -151,7 +151,7 @@ void Session::read_data(Call& call, BytesView bytes) {
   }
   if (!call.reader.problem().ok()) return abort(call.id, call.reader.problem());
   open_window(call);
-  if (!count_early(call)) {
+  if (!count_unreserved(call)) {
     events_.resize(earlier_events);  // a refused request must not take effect
     return abort(call.id, no_memory_for_request());
   }
@@ -201,7 +201,7 @@ void Session::reserve_long_messages() {
     call.reserved = size;
     call.arriving = true;
     call.untaken -= kPrefixBytes + size - call.reader.missing();
-    shrink_early(call);
+    shrink_unreserved(call);
     call.reader.reserve();
     open_window(call);
   }

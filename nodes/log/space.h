@@ -17,10 +17,15 @@ namespace plumbline::log {
 //
 //                 a write fails              the file is gone
 //     kWritable ----------------> kReleasing ----------------> kExhausted
-//         ^                                                      |    ^
-//         | the mark is free                  a quarter of it is |    | less is free,
-//         |                                                 free v    | or a write fails
-//         +------------------------------------------------------ kFull
+//       |   ^                                                    |    ^
+//       |   | the mark is free                a quarter of it is |    | less is free,
+//       |   |                                               free v    | or a write fails
+//       |   +---------------------------------------------------- kFull
+//       |                 the reserve cannot grow to the mark       ^
+//       +-----------------------------------------------------------+
+//
+// The diagram shows the usual steps. A measurement may skip kFull in either direction, a failure of
+// the log skips kReleasing, and admit() enters kReleasing if a snapshot needs the reserve.
 //
 // Invariants
 //  1. A writable node holds the mark of its last measurement. The mark covers what the node must

@@ -52,23 +52,40 @@ class HostedGroups {
   // For checks, which must also see the last step of a group.
   const HostedGroup* running_or_ending(GroupId id) const;
 
-  // For the node, like the functions of Group. `found` also has the fixed groups.
+  // -- Only the node calls the rest. It starts with recover(), syncs the log, and calls start().
+  // Opens the groups that the log names. `found` also has the fixed groups. False: the node halts.
   bool recover(Yield& yield, const std::map<GroupId, GroupLog>& found,
                const std::vector<log::Damage>& damages);
   void start();
+
+  // -- Events of the network.
+  // False if the sender is not the replica that the message names.
   bool receive(NodeId from, PeerMessage&& message);
-  // A message that is for no group.
+  // For a message that names no group. False unless it is a heartbeat between nodes.
   bool receive(NodeId from, BytesView payload);
   void connection_closed(NodeId peer);
+
+  // -- Events of the log, for NodeLog::Ports.
+  // The entries that were appended before flush_begins() are durable at the next flushed().
   void flush_begins();
   void flushed();
+  // The disk space that the groups need in order to shorten the log.
   std::uint64_t reserve_bytes() const;
+  // Begins to free space in the log. is_shortening() is true until that work has ended.
   void shorten_log();
   bool is_shortening() const;
+  // Passes this event of a full disk to each running group.
   void disk_stays_full();
+
+  // -- Before the node stops, it polls these. Each returns true when its work is done.
+  // Asks other members to lead the groups that this node leads.
   bool hand_over();
+  // Flushes the engine once, so that the next start need not apply the log again.
   bool save_machines();
+  // Whether all that the groups have written to the log is durable.
   bool has_flushed() const;
+
+  // The states of the running groups, as text for a person.
   std::string describe() const;
 
  private:

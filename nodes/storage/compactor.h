@@ -62,7 +62,11 @@ class Compactor : public std::enable_shared_from_this<Compactor> {
   Database* database_;  // null after close()
   Workers& workers_;
   const std::shared_ptr<Cuts> cuts_;
+  // Held while a step is planned and run, so that at most one runs. close() holds it to clear
+  // `database_`, which a background job therefore reads only with this lock.
   std::mutex running_;
+  // Held while adapt() changes `is_tight_` together with the option of RocksDB. A thread that finds
+  // it locked returns at once, because the holder does the same work.
   std::mutex adapting_;
   std::atomic<int> waiting_calls_ = 0;
   std::atomic<bool> has_job_ = false;

@@ -21,7 +21,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// That of shrunk.json is the folder shrunk. Empty if no inputs were recorded.
+// The folder with the recorded inputs, or an empty path. For shrunk.json, it is the folder shrunk.
 fs::path folder_of_record(const fs::path& run) {
   if (run.empty()) return {};
   for (const fs::path& folder :
@@ -58,43 +58,63 @@ std::string sentence_about_logs(std::vector<std::string> names) {
   return fmt::format("the logs of {} differ", fmt::join(names, ", "));
 }
 
+// Releases up to 0.5.0 have saved no hashes of logs, and had other names for the inputs.
+bool has_log_hashes(const scenarios::RunFile& file) { return !file.logs.empty(); }
+
+std::vector<std::string> changes_since(const std::string& inputs, const scenarios::RunFile& file,
+                                       const scenarios::RunResult& result) {
+  if (!has_log_hashes(file)) return {};
+  return changed_inputs(inputs, scenarios::inputs_text(result.inputs));
+}
+
+// The traces are equal. The programs may still have printed something else.
+ReplayComparison compare_logs(const std::string& run, const scenarios::RunFile& file,
+                              const scenarios::RunResult& result) {
+  const bool is_foreign = file.scenario.subject().is_foreign;
+  if (is_foreign && !has_log_hashes(file))
+    return {", as recorded; the record lacks the programs' output"};
+  ReplayComparison found;
+  found.other_logs = logs_that_differ(file.logs, scenarios::log_hashes(result.logs));
+  if (found.other_logs.empty())
+    return {.sentence = ", identical to the recorded run", .is_identical = true};
+  found.changes = changes_since(is_foreign ? recorded_inputs(run) : "", file, result);
+  found.sentence = ", as recorded, but " + sentence_about_logs(found.other_logs) +
+                   (found.changes.empty() ? "" : "; since then:");
+  return found;
+}
+
+// The traces differ. The run counts as not deterministic only if nothing else can explain that.
+ReplayComparison explain_other_trace(const std::string& run, const scenarios::RunFile& file,
+                                     const scenarios::RunResult& result) {
+  const bool is_foreign = file.scenario.subject().is_foreign;
+  const std::string inputs = is_foreign ? recorded_inputs(run) : "";
+  ReplayComparison found{"; the run was recorded with " + file.trace_hash};
+  found.changes = changes_since(inputs, file, result);
+  const bool has_changes = !found.changes.empty();
+  const std::string own_build = file.build.substr(0, file.build.find(" node "));
+  if (own_build != scenarios::build_id() ||
+      (!has_changes && file.build != build_id_for(file.scenario))) {
+    found.sentence += " by another build (" + file.build + (has_changes ? "); since then:" : ")");
+  } else if (has_changes) {
+    found.sentence += "; since then:";
+  } else if (is_foreign &&
+             (inputs.empty() || !result.has_all_inputs || scenarios::has_secret(result.inputs))) {
+    found.sentence += ", and not all its inputs are known; one may have changed";
+  } else {
+    found.is_nondeterministic = true;
+    found.sentence =
+        ", but the same build recorded " + file.trace_hash + ": the run is not deterministic";
+  }
+  return found;
+}
+
+// The sentence of the result, as in the two functions above, continues "trace hash 4c70".
 ReplayComparison compare_traces(const std::string& run, const scenarios::RunFile& file,
                                 const scenarios::RunResult& result) {
-  const std::string hash = hex16(result.trace_hash);
-  ReplayComparison found{"trace hash " + hash};
-  const auto with = [&](const std::string& rest) {
-    found.sentence += rest;
-    return found;
-  };
-  if (file.is_edited) return with("; the run was changed after it was recorded");
-  if (file.trace_hash.empty()) return with(fmt::format(", {} events", result.events));
-  const bool is_foreign = file.scenario.subject().is_foreign;
-  if (file.trace_hash == hash) {
-    if (is_foreign && file.logs.empty())
-      return with(", as recorded; the record lacks the programs' output");
-    found.other_logs = logs_that_differ(file.logs, scenarios::log_hashes(result.logs));
-    found.is_identical = found.other_logs.empty();
-    if (found.is_identical) return with(", identical to the recorded run");
-  }
-  const std::string inputs = is_foreign ? recorded_inputs(run) : "";
-  // A run of 0.5.0 has other names for its inputs, and its build differs anyway.
-  if (!file.logs.empty())
-    found.changes = changed_inputs(inputs, scenarios::inputs_text(result.inputs));
-  const std::string since = found.changes.empty() ? "" : "; since then:";
-  if (file.trace_hash == hash)
-    return with(", as recorded, but " + sentence_about_logs(found.other_logs) + since);
-  const std::string recorded = "; the run was recorded with " + file.trace_hash;
-  const std::string build = file.build.substr(0, file.build.find(" node "));
-  if (build != scenarios::build_id() ||
-      (since.empty() && file.build != build_id_for(file.scenario)))
-    return with(recorded + " by another build (" + file.build + ")" + since);
-  if (!since.empty()) return with(recorded + since);
-  if (is_foreign &&
-      (inputs.empty() || !result.has_all_inputs || scenarios::has_secret(result.inputs)))
-    return with(recorded + ", and not all its inputs are known; one may have changed");
-  found.is_nondeterministic = true;
-  return with(", but the same build recorded " + file.trace_hash +
-              ": the run is not deterministic");
+  if (file.is_edited) return {"; the run was changed after it was recorded"};
+  if (file.trace_hash.empty()) return {fmt::format(", {} events", result.events)};
+  return file.trace_hash == hex16(result.trace_hash) ? compare_logs(run, file, result)
+                                                     : explain_other_trace(run, file, result);
 }
 
 // Earlier releases have saved no identity, or a coarser one. Empty if the outcome is the same.
@@ -121,6 +141,7 @@ std::string compare_outcomes(const scenarios::RunFile& file, const scenarios::Ru
 ReplayComparison compare_replay(const std::string& run, const scenarios::RunFile& file,
                                 const scenarios::RunResult& result, const std::string& line) {
   ReplayComparison found = compare_traces(run, file, result);
+  found.sentence.insert(0, "trace hash " + hex16(result.trace_hash));
   if (!found.is_identical || file.verdict != scenarios::name_of(result.verdict))
     found.other_outcome = compare_outcomes(file, result, reports::parsed(line));
   if (file.scenario.program && !file.verdict.empty() && !found.is_identical)

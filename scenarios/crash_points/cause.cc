@@ -20,24 +20,27 @@ std::size_t bisect(std::size_t low, std::size_t high,
   return high;
 }
 
+// Finds the call to blame for a wrong disk. It tests disks that lose less, or that are earlier:
+//
+// 1. If the disk is wrong without any loss, no sync would help. find_first_wrong_point() goes back
+//    to the call that has made it wrong.
+// 2. Otherwise drop_needless_losses() keeps only the lost changes of the journal, or only the lost
+//    bytes, if the disk then stays wrong.
+// 3. blame_change() bisects the lost changes, and blame_write() the files with lost bytes.
+// 4. If the disk was wrong just before the blamed write, the search goes back from there as in 1.
+//
+// Each test of a new disk runs the user's check, which is why the searches bisect.
 class Search {
  public:
   Search(CallLog& log, std::size_t point, const IsWrong& is_wrong)
       : log_(log), point_(point), disk_(log.disk_at(point)), is_wrong_(is_wrong) {}
 
   Cause run(const CrashedDisk& crashed) {
-    CrashCase lost = crashed.lost;
-    wrong_ = sim::hash_files(crashed.disk);
+    wrong_hash_ = sim::hash_files(crashed.disk);
     if (is_wrong({})) return {.unsafe_since = find_first_wrong_point(point_) - 1};
-    // A lost change takes the sizes with it that came later. Their files may be the true cause.
-    if (lost.changes_from != UINT64_MAX) {
-      const CrashCase bytes_only{.files = lost.files.empty() ? files_in(crashed) : lost.files};
-      if (!bytes_only.files.empty() && is_wrong(bytes_only)) lost = bytes_only;
-    }
-    if (lost.changes_from != UINT64_MAX && is_wrong({lost.changes_from, lost.changes_to}))
-      lost.files.clear();
+    CrashCase lost = drop_needless_losses(crashed);
     Cause cause;
-    if (lost.changes_from != UINT64_MAX) blame_change(lost, cause);
+    if (loses_changes(lost)) blame_change(lost, cause);
     if (!lost.files.empty()) blame_write(lost, cause);
     // A write that only completes a step, as after O_TRUNC, is too late even if a sync follows.
     const std::size_t write = cause.lost_write.value_or(0);
@@ -47,12 +50,26 @@ class Search {
   }
 
  private:
+  static bool loses_changes(const CrashCase& lost) { return lost.changes_from != UINT64_MAX; }
+
+  CrashCase drop_needless_losses(const CrashedDisk& crashed) {
+    CrashCase lost = crashed.lost;
+    if (!loses_changes(lost)) return lost;
+    // With a change, the later sizes of files are lost too. Those files may be the true cause.
+    CrashCase bytes_only{.files = lost.files.empty() ? files_in(crashed) : lost.files};
+    if (!bytes_only.files.empty() && is_wrong(bytes_only)) return bytes_only;
+    if (is_wrong({lost.changes_from, lost.changes_to})) lost.files.clear();
+    return lost;
+  }
+
+  // Whether the disk of the crash point is wrong after these losses.
   bool is_wrong(const CrashCase& lost) {
     const CrashedDisk crashed = crash_copy(*disk_, lost);
-    return sim::hash_files(crashed.disk) == wrong_ ||
+    return sim::hash_files(crashed.disk) == wrong_hash_ ||
            (is_wrong_ && is_wrong_(crashed.disk, point_));
   }
 
+  // Whether the disk of an earlier point is wrong although it has lost nothing.
   // The disk before the first call is right: that is the preflight, or the case of this recovery.
   bool is_wrong_at(std::size_t point) {
     std::vector<std::size_t> next;
@@ -61,6 +78,7 @@ class Search {
     return disk && is_wrong_(crash_copy(*disk, {}).disk, point);
   }
 
+  // Goes back in growing steps until a disk is right, and bisects the last step.
   std::size_t find_first_wrong_point(std::size_t wrong) {
     std::size_t step = 1;
     for (; step < wrong && is_wrong_at(wrong - step); step += step / 2 + 1) wrong -= step;
@@ -91,6 +109,7 @@ class Search {
     if (after != log_.points().begin()) cause.lost_change = after - log_.points().begin() - 1;
   }
 
+  // Finds the first file whose loss is needed, and then the call that has written its lost bytes.
   void blame_write(CrashCase lost, Cause& cause) {
     const auto loses_first = [&](std::size_t count) {
       CrashCase fewer = lost;
@@ -123,7 +142,7 @@ class Search {
   const std::size_t point_;
   const std::shared_ptr<const sim::DiskState> disk_;
   const IsWrong& is_wrong_;
-  std::uint64_t wrong_ = 0;  // the hash of the disk that has failed
+  std::uint64_t wrong_hash_ = 0;  // of the disk that has failed
 };
 
 }  // namespace

@@ -150,13 +150,13 @@ Step parse_step(std::string_view line) {
     } else if (name == R"("strace")") {
       step.is_straced = value == "true";
     } else if (name == R"("stacks")") {
-      step.wants_stacks = value == "true";
+      if (value == "true") step.request = Step::Request::kTakeStacks;
     } else if (name == R"("preempt")") {
       step.preemption = parse_order(value);
     } else if (name == R"("cores")") {
       step.cores = decode_quoted_note<CoreOrder>(value);
     } else if (name == R"("write_cores")") {
-      step.writes_cores = value == "true";
+      if (value == "true") step.request = Step::Request::kWriteCores;
     } else if (name != R"("lockstep")") {
       members += fmt::format("{}{}:{}", members.empty() ? "" : ",", name, value);
     }

@@ -32,9 +32,10 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
       return program.strace ? program.strace->take_lines(has_stopped) : "";
     };
     for (; step; step = read_step(buffer)) {
-      if (step->wants_stacks) throw Stopped{"stacks", "", stacks_of_program(program)};
+      if (step->request == Step::Request::kTakeStacks)
+        throw Stopped{"stacks", "", stacks_of_program(program)};
       try {
-        if (step->writes_cores) {
+        if (step->request == Step::Request::kWriteCores) {
           cores.dump_all(program);
         } else {
           program.run(*step);

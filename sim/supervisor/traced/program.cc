@@ -141,6 +141,7 @@ void Program::pass_output(CommandId command, FileKind stream, std::string bytes)
 }
 
 void Program::run(const Step& step) {
+  PLUMB_ASSERT(step.request == Step::Request::kRun);
   children.begin_step();
   if (step.seed) scheduler.set_seed(combine(salt_, *step.seed));
   set_clocks(step.now_ns, step.wall_ns);

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "nodes/base/assert.h"
 #include "real/inputs/secrets.h"
 #include "sim/hosts/commands.h"
 #include "sim/hosts/file_part.h"
@@ -56,6 +57,13 @@ struct Run : Hosts, std::enable_shared_from_this<Run> {
   std::map<NodeId, frames::Stacks> stacks_of_hang;
 };
 
+// Drives one incarnation of a host. The commands and the parts queue notes with send(). A timer
+// then makes a step: it sends these notes, and passes each note of the answer to the owner of its
+// topic. The answer also has the time of the next step.
+//
+// Invariants
+//  1. At most one step is scheduled, and a note that is queued makes it due at once.
+//  2. The first step begins with Start. The destructor sends ShutDown only if that step was made.
 class SteppedHost : public Host {
  public:
   SteppedHost(std::shared_ptr<Run> run, World& world)
@@ -63,6 +71,7 @@ class SteppedHost : public Host {
         world_(world),
         link_{world, run_->simulation, run_->options, run_->running,
               [this](Note note) { send(std::move(note)); }} {
+    PLUMB_ASSERT(!run_->running.contains(world.self), "a host boots while it is up");
     run_->running[world.self] = this;
     const std::uint64_t seed = world.random.below(Key("host.seed"), std::uint64_t{1} << 53);
     send(ToSupervisor::encode(process_note::Start{seed, boot_.first_start.value}));
@@ -120,6 +129,7 @@ class SteppedHost : public Host {
         order->earns_by_calls = run_->options.runs_to_an_end;
         unsent_.push_back(ToSupervisor::encode(*order));
       }
+      PLUMB_ASSERT(has_started_ || ToSupervisor::holds<process_note::Start>(unsent_.front()));
       has_started_ = true;
       for (Note& note : exchange(std::exchange(unsent_, {}))) {
         // What the programs have done after a cut of the power has never happened.

@@ -101,7 +101,19 @@ struct Options {
   real::Secrets secrets = {};
 };
 
-// The supervisor of one run. A Host keeps it alive.
+// All hosts of one run, with the supervisor that runs their programs. A Host keeps it alive.
+//
+// Order of calls
+//  1. open(), once for a run. It starts the supervisor.
+//  2. boot(), at each start of a node. The node then calls Host::launch() for its commands.
+//  3. At a kill or a loss of power, the simulator destroys the Host. That ends its commands.
+//  4. At the end of the run: inputs(), outputs(), and take_stacks() if the verdict needs stacks.
+//
+// Invariants
+//  1. A node has at most one Host at a time.
+//  2. Programs run only within a step, and a step is an event of its node. So a node that the
+//     simulator has paused runs nothing.
+//  3. After the supervisor has stopped the run, no host makes a step.
 class Hosts {
  public:
   // Errors: kUnsupported, kInvalid; the detail names the remedy.

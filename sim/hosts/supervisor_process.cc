@@ -10,6 +10,7 @@
 #include <csignal>
 #include <string>
 
+#include "nodes/base/assert.h"
 #include "real/descriptors/close_from.h"
 #include "sim/simulated_code.h"
 #include "sim/supervisor/process_notes.h"
@@ -44,6 +45,13 @@ supervisor::Stopped explain_end(pid_t child) {
                               "; report this as a bug of Plumbline"};
 }
 
+bool ends_answer(const Note& note) {
+  using supervisor::process_note::ToSimulator;
+  return ToSimulator::holds<supervisor::process_note::Done>(note) ||
+         ToSimulator::holds<supervisor::process_note::AllStacks>(note) ||
+         ToSimulator::holds<supervisor::Stopped>(note);
+}
+
 }  // namespace
 
 SupervisorProcess::SupervisorProcess() {
@@ -68,8 +76,9 @@ std::vector<Note> SupervisorProcess::exchange(const std::vector<Note>& notes) co
   const sim::OutsideScope outside;
   supervisor::send_notes(socket_, notes);
   std::vector<Note> answer = supervisor::receive_notes(socket_);
-  if (!answer.empty()) return answer;
-  return {supervisor::process_note::ToSimulator::encode(explain_end(id_))};
+  if (answer.empty()) return {supervisor::process_note::ToSimulator::encode(explain_end(id_))};
+  PLUMB_ASSERT(ends_answer(answer.back()), "the supervisor's answer is incomplete");
+  return answer;
 }
 
 }  // namespace plumbline::hosts

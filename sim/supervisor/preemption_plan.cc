@@ -80,6 +80,7 @@ bool PreemptionPlan::can_afford(const Walk& walk, Nanos now) const {
 }
 
 void PreemptionPlan::charge(const Walk& walk, int steps, bool has_arrived) {
+  PLUMB_ASSERT(is_on());
   const Nanos cost = std::max(time_for(steps), has_arrived ? 2 * walk.hold() : 0);
   sites_.at(walk.site()).spent += cost;
   paid_until_ += cost;

@@ -15,9 +15,22 @@
 
 // The notes of Note::Topic::kProcesses: they frame each step, and control the commands of a host.
 //
-// A run is one Open, and then steps. A step begins with BeginStep. Start follows that in the first
-// step of an incarnation, and ShutDown in its last. Each answer ends with Done or Stopped, and
-// nothing follows Stopped.
+// The simulator sends a list of notes, and waits for the list that answers it:
+//
+//     request                            when                        the answer ends with
+//     Open                               once, first                 Done
+//     BeginStep Start notes...           a host starts               Done
+//     BeginStep notes...                 input or a deadline is due  Done
+//     BeginStep WriteCores               between two steps           Done
+//     BeginStep TakeStacks               at the end of the run       AllStacks
+//     BeginStep ShutDown                 the host is killed          Done
+//
+// An answer may end with Stopped instead, which ends the run.
+//
+// Invariants
+//  1. Both sides take turns. So no program runs while the simulator does.
+//  2. The steps of a host go from Start to ShutDown, and those two alternate.
+//  3. The notes that frame a step stand only in the places above.
 namespace plumbline::programs::supervisor::process_note {
 
 struct Open {
@@ -112,11 +125,11 @@ struct ChildCrashed {
 struct AllStacks {
   frames::Stacks stacks;
 };
-// A program has used this path; see traced/inputs.h.
+// A program has used this path; see sim/supervisor/traced/inputs.h.
 struct MachineFile {
   std::string path;
 };
-// The lines of traced/strace.h.
+// The lines of sim/supervisor/traced/strace.h.
 struct SystemCalls {
   std::string lines;
 };

@@ -20,6 +20,7 @@ int Scheduler::wake_if(WokenBy cause, Condition condition) {
   return static_cast<int>(std::erase_if(waiters_, [&](const Waiter& waiter) {
     if (!condition(waiter)) return false;
     State& thread = threads_.at(waiter.id);
+    PLUMB_ASSERT(!thread.is_ready, "a ready thread is among the waiters");
     thread.is_ready = true;
     // A nap stands for a busy loop, and a hold for work that is slow.
     if (waiter.is_nap) thread.cpu_time += now_ - waiter.since;
@@ -73,6 +74,11 @@ void Scheduler::move_wall_clock(Nanos jump) {
 
 Nanos Scheduler::cpu_time(ThreadId id) const { return threads_.at(id).cpu_time; }
 
+void Scheduler::add(ThreadId id) {
+  PLUMB_ASSERT(!has_thread(id), std::to_string(id));
+  threads_[id] = {};
+}
+
 void Scheduler::remove(ThreadId id) {
   interrupt(id);
   threads_.erase(id);
@@ -112,6 +118,9 @@ std::optional<ThreadId> Scheduler::next() {
     may_switch_ = false;
     end_call(threads_.at(running_ = *id));
   }
+  const State& thread = threads_.at(running_);
+  PLUMB_ASSERT(thread.is_ready, std::to_string(running_));
+  PLUMB_ASSERT(!thread.is_paused, std::to_string(running_));
   return running_;
 }
 
@@ -191,7 +200,9 @@ void Scheduler::wait(const Event& event, std::optional<Nanos> deadline) {
 }
 
 void Scheduler::follow_wall_clock() {
-  if (!threads_.at(running_).is_ready) waiters_.back().follows_wall_clock = true;
+  if (threads_.at(running_).is_ready) return;  // the deadline had passed
+  PLUMB_ASSERT(waiters_.back().id == running_, "another thread has begun to wait");
+  waiters_.back().follows_wall_clock = true;
 }
 
 void Scheduler::count_glance(int weight) {

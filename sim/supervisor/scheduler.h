@@ -39,9 +39,35 @@ struct Event {
 
 enum class WokenBy { kEvent, kDeadline, kSignal };
 
-// Decides which thread runs, what time it is, and each random number. A value without I/O.
+// Decides which thread of a Program runs, what time it is, and each random number. It is a pure
+// core: Program is its shell, and tells it what the threads do.
 //
-// Invariant: a thread is either ready, or has exactly one entry in the list of waiters.
+// The kernel's scheduler would make each run different. So one thread runs at a time, and it keeps
+// the processor until it waits, yields or has made a call that takes time. The seed then picks one
+// of the ready threads, each with the same chance, unless one is preferred for a signal. There are
+// no time slices, because no clock advances while a thread computes. The Preempter can stop a
+// thread between two calls, with hold().
+//
+//               wait(), hold(), or a nap
+//     ready ---------------------------------> waiting
+//           <---------------------------------
+//            wake(), interrupt(), the deadline
+//
+// A thread can lose its processor without asking for that. A *hold* stands for a thread that the
+// kernel has descheduled. A *nap* is imposed on a thread that polls, so that time passes.
+//
+// Order of calls, in each step
+//  1. advance_to(), with the simulator's time.
+//  2. next(). The shell runs that thread to its next stop, and reports what it has done:
+//     begin_call(), and then perhaps wait(), wake(), yield() or a count_...() function.
+//  3. The shell repeats 2 until next() returns nothing. next_deadline() is then the time of the
+//     next step, unless input arrives earlier.
+//
+// Invariants
+//  1. A thread is either ready, or has exactly one entry in the list of waiters.
+//  2. next() returns only a thread that is ready and not paused.
+//  3. Only the running thread begins a wait, so the waiters are in the order of their waits.
+//  4. now() never decreases, and neither do the readings of the clock.
 class Scheduler {
  public:
   static constexpr Nanos kClockReadCost = 200;  // unless work takes time
@@ -82,7 +108,8 @@ class Scheduler {
   void move_wall_clock(Nanos jump);
   Nanos cpu_time(ThreadId id) const;
 
-  void add(ThreadId id) { threads_[id] = {}; }
+  // The new thread is ready. REQUIRES: !has_thread(id).
+  void add(ThreadId id);
   void remove(ThreadId id);
   bool has_thread(ThreadId id) const { return threads_.contains(id); }
   std::size_t thread_count() const { return threads_.size(); }
@@ -92,6 +119,7 @@ class Scheduler {
   std::optional<Event> wait_of(ThreadId id) const;
   // What the thread waits for, if it has no deadline.
   std::optional<Event> endless_wait_of(ThreadId id) const;
+  // It visits each thread, so the shell calls it once in a step.
   void check_invariants() const;
   // The thread that runs now. It stays the same until it waits or yields. None if all wait, or
   // if the step has taken its time.

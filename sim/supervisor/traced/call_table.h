@@ -10,11 +10,17 @@
 // What the supervisor does with each system call of x86-64. The seccomp filter, the dispatch, the
 // refusals and the page docs/testing/system-calls.md all come from this table.
 //
-// Invariants, which call_table.cc checks while it compiles:
-// - The numbers of the rows increase, so a call has at most one row.
-// - A treatment that leaves a call to its handlers names a handler.
-// - A failure has an errno, and a call that never stops has no handler and no condition.
-// - The models of a host see no call of a Maelstrom node.
+// A call has one row, with a Treatment for a Maelstrom node and one for a host. A call meets the
+// parts of its treatment in this order:
+//  1. The filter lets it pass to the kernel, without a stop, if lets_pass() holds.
+//  2. Otherwise the thread stops, and dispatch_call() offers the call to each handler in turn.
+//  3. If no handler takes it, the ending applies: the call passes, fails, or ends the run.
+//
+// Invariants, which call_table.cc checks while it compiles
+//  1. The numbers of the rows increase, so a call has at most one row.
+//  2. A treatment that leaves a call to its handlers names a handler.
+//  3. A failure has an errno, and a call that never stops has no handler and no condition.
+//  4. The models of a host see no call of a Maelstrom node.
 namespace plumbline::programs::supervisor {
 
 inline constexpr Word kHugePageBytes = 2 << 20;

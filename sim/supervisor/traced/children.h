@@ -22,6 +22,9 @@ std::string name_of_thread(pid_t thread);
 
 // The real processes of the program: waits for them, limits their CPU time, and ends them.
 //
+// Order of calls: begin_step(); wait() after each resumption of a thread; end_step(). The limit of
+// CPU time applies to one step.
+//
 // Invariants: wait() returns each status once, and only for the thread that it belongs to. The
 // supervisor executes cpuid only after set_own_cpuid_trap(false).
 class Children {

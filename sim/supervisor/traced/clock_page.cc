@@ -5,10 +5,13 @@
 #include <unistd.h>
 #include <algorithm>
 
+#include "nodes/base/assert.h"
 #include "sim/supervisor/lines.h"
 #include "sim/supervisor/traced/clock_page.h"
 
 namespace plumbline::programs::supervisor {
+
+static_assert(sizeof(ClockValues) <= kPageBytes);
 
 ClockPage::ClockPage() : file_(::memfd_create("clock", MFD_CLOEXEC)) {
   write_all(file_, std::string(kPageBytes, '\0') + vdso_image());
@@ -44,6 +47,11 @@ void ClockPage::publish(const Scheduler& scheduler, Nanos wall_offset) {
               kWallClocks,
               kWallClocks | kSteadyClocks,
               0};
+}
+
+void ClockPage::note_read(int clock) {
+  PLUMB_ASSERT(clock >= 0 && clock < 64, std::to_string(clock));
+  read_clocks_ |= Word{1} << clock;
 }
 
 void ClockPage::count_reads(Scheduler& scheduler) {

@@ -23,6 +23,22 @@ inline constexpr Word kSteadyClocks = 1 << CLOCK_MONOTONIC | 1 << CLOCK_MONOTONI
 // Lets a program read clocks without a stop. A library takes the place of the kernel's vDSO, so
 // static programs use it too. It reads the time from a page that all processes share with the
 // supervisor. Only one thread runs at a time, so the page needs no lock.
+//
+// The library makes the reads that the scheduler would have made: it adds the tick to the time, and
+// counts down the reads that are left. When none is left, it makes the system call.
+//
+// Order of calls
+//  1. map_into(), at each exec.
+//  2. In each turn of a thread: publish(), the thread runs, count_reads(). The latter repeats the
+//     thread's reads in the scheduler. Code that lets the thread wait in between must count before
+//     that, and publish again after it.
+//  3. take_read_clocks(), at the end of a step.
+//
+// Invariants
+//  1. A read gives the same time through the page as through a system call. So a process that may
+//     not map the page sees the same clock.
+//  2. Programs can write to the page. The supervisor therefore asserts nothing about its contents,
+//     and counts at most the reads that it has allowed.
 class ClockPage {
  public:
   ClockPage();
@@ -39,7 +55,7 @@ class ClockPage {
   void count_reads(Scheduler& scheduler);
 
   // For a read by a system call. REQUIRES: 0 <= clock < 64.
-  void note_read(int clock) { read_clocks_ |= Word{1} << clock; }
+  void note_read(int clock);
   // The set of the clocks that were read since the last call.
   Word take_read_clocks() { return std::exchange(read_clocks_, 0); }
 

@@ -1,7 +1,13 @@
-// Carries out a call's row of the table.
+// Carries out a call's row of the table, for a thread that the filter has stopped. call_table.h has
+// the order. The path for records (record_streams.h) comes before all handlers of the row.
 //
-// Invariants: a call that its row leaves to handlers is taken by one of them, and no call stops
-// that the table lets pass.
+// A handler that takes a call answers it, lets the thread wait, or leaves it to the kernel. It may
+// throw CallError or BadAddress, which Program turns into the call's errno, or Stopped.
+//
+// Invariants
+//  1. The calling thread is the one that the scheduler has picked.
+//  2. No call arrives here that the table lets pass.
+//  3. A call that its row leaves to handlers is taken by one of them.
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -40,6 +46,11 @@ bool refuse_change(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
+// These handlers are indexes of Host::models.
+static_assert(static_cast<int>(Handler::kProc) == static_cast<int>(Note::Topic::kProcesses));
+static_assert(static_cast<int>(Handler::kNet) == static_cast<int>(Note::Topic::kSockets));
+static_assert(static_cast<int>(Handler::kDisk) == static_cast<int>(Note::Topic::kFiles));
+
 bool offer_call(Handler handler, Program& program, Thread& thread, const Call& call) {
   switch (handler) {
     case Handler::kProc:
@@ -77,6 +88,7 @@ std::string name_with_option(const Call& call, const Condition* condition) {
 }  // namespace
 
 void dispatch_call(Program& program, Thread& thread, const Call& call) {
+  PLUMB_ASSERT(thread.id == program.running_thread, name_of_call(call.number));
   const bool is_on_host = program.host != nullptr;
   const Treatment& treatment = row_of(call.number).treatment(is_on_host);
   PLUMB_ASSERT(!treatment.lets_pass(call), name_of_call(call.number));

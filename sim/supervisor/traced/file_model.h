@@ -8,7 +8,12 @@
 #include "sim/supervisor/traced/mirror.h"
 
 // The files of a host. They are real files in memory, so the kernel does reads, mappings and locks.
-// The handle functions work like those of calls.h.
+// The model adds what such files lack: it reports each change to the Mirror, lets syncs wait for
+// the simulated disk, injects that disk's errors, and hides numbers that differ between runs.
+//
+// make_file_model() returns the Model (host.h), which offers a call to each family below until one
+// takes it. The handle functions work like those of calls.h. The state that they share, with its
+// invariants, is in mirror.h.
 namespace plumbline::programs::supervisor {
 
 std::unique_ptr<Model> make_file_model(Host& host);

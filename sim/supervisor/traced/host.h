@@ -15,6 +15,11 @@ namespace plumbline::programs::supervisor {
 // The supervisor's half of one topic, for one incarnation of a host. From its construction to its
 // destruction, each call finds the supervisor in the host's own namespaces for mounts, network and
 // IPC. A mount below kHostsFolder reaches all hosts, and outlives this one.
+//
+// Order of calls
+//  1. In each step: take() for each note; handle() and before_output() while threads run; settle()
+//     when none can; next_deadline() for the answer.
+//  2. In the last step: shut_down(), the kill of all processes, after_kill(), the destructor.
 class Model {
  public:
   virtual ~Model() = default;

@@ -3,10 +3,15 @@
 // A kill ends an Incarnation: the processes, and the mounts that show the simulated disk. All else
 // that Linux holds for the host is in its Kernel, which only a loss of power replaces.
 //
-// Invariants:
-// - A host has at most one Incarnation, and then a Kernel that outlives it.
-// - During a step, the supervisor is in the namespaces of that step's host.
-// - Within one Kernel, the monotonic clock never goes back, and no process id is used twice.
+// One process serves all hosts of a run, one step at a time. process_notes.h has the order of the
+// notes. An ordinary step enters the host's namespaces, sets its clocks, gives each note to the
+// Model of its topic, runs the threads, and answers with the notes that this has caused.
+//
+// Invariants
+//  1. A host has at most one Incarnation, and then a Kernel that outlives it.
+//  2. Each step is for a host that has an Incarnation, or starts one.
+//  3. During a step, the supervisor is in the namespaces of that step's host.
+//  4. Within one Kernel, the monotonic clock never goes back, and no process id is used twice.
 
 #include <unistd.h>
 
@@ -94,6 +99,7 @@ class AllHosts {
       start(step, ToSupervisor::decode_as<process_note::Start>(notes[1]));
       notes = notes.subspan(1);
     }
+    PLUMB_ASSERT(running_.contains(step.node), "a step of a host that is down");
     if (std::exchange(entered_, step.node) != step.node) namespaces_.at(step.node).enter();
     Host& host = running_.at(step.node).host;
     host.program.set_clocks(step.monotonic_ns, step.wall_ns);

@@ -87,6 +87,8 @@ void Mirror::on(const file_note::Condition& condition) {
 }
 
 void Mirror::report_space() {
+  PLUMB_ASSERT(held_.size() >= std::max(mapped_.size(), nameless_.size()), "a file is not held");
+  PLUMB_ASSERT(held_.size() <= mapped_.size() + nameless_.size(), "a file is held needlessly");
   if (host.is_server() && std::exchange(reported_space_, space.used()) != space.used())
     send(file_note::SpaceUsed{space.used()});
 }

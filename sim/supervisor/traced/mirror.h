@@ -21,10 +21,25 @@ namespace plumbline::programs::supervisor {
 // Reports the changes of a host's files to its simulated disk. For a file that is not on that disk,
 // such as one in /run, its functions only keep the record.
 //
-// Invariants:
-// - After each call, the disk's cache has the names and bytes of the real files, except for pages
-//   that a mapping has changed since their last report.
-// - A file keeps its id, its number and its space while it has a name or a process has it open.
+// Programs work on real files in memory, which know nothing of durability. The simulated disk has a
+// copy of each, and decides what a sync costs, whether it fails, and what a loss of power leaves.
+// A Mirror lives for one incarnation of a host, and its files come from the simulated disk alone.
+//
+// Order of calls
+//  1. The constructor mounts an empty disk. take() gets the notes that restore its files, before
+//     any command starts (mirror_boot.cc).
+//  2. For a call that changes a file: copy_up() or track(); the real change; a report_...()
+//     function. A report is a note that needs no answer.
+//  3. For a call that waits for the disk: sync() or ask(). The answer arrives through take() in a
+//     later step, and the thread goes on in its next turn (mirror_requests.cc).
+//  4. report_space() at the end of each step, and report_all_pages() before the host ends.
+//
+// Invariants
+//  1. After each call, the disk's cache has the names and bytes of the real files, except for pages
+//     that a mapping has changed since their last report.
+//  2. A file keeps its id, its number and its space while it has a name or a process has it open.
+//  3. `held_` has exactly the files of `mapped_` and `nameless_`.
+//  4. Each request is answered at most once. A thread waits for one answer at a time.
 class Mirror {
  public:
   using Then = std::function<void(const file_note::Done&)>;
@@ -159,7 +174,7 @@ class Mirror {
   std::uint64_t order_of_names_ = 0;
   std::map<std::uint64_t, std::string> restored_;  // paths by id
   std::uint64_t last_id_ = 0;
-  // By id. Each of `mapped_` and `nameless_` is in `held_`.
+  // By id.
   std::map<std::uint64_t, Held> held_;
   std::set<std::uint64_t> mapped_;
   std::set<std::uint64_t> nameless_;

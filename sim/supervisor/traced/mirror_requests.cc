@@ -21,6 +21,8 @@ void Mirror::on(const file_note::Done& done) {
 }
 
 Mirror::Then Mirror::hold(Thread& thread, Then next) {
+  PLUMB_ASSERT(thread.id == program.running_thread, "only the running thread can begin a wait");
+  PLUMB_ASSERT(!thread.waits_for_disk, "a thread waits for two answers");
   const Event answered{Event::kNote, static_cast<int>(Note::Topic::kFiles), ++last_request_};
   const auto answer = std::make_shared<file_note::Done>();
   program.scheduler.wait(answered);

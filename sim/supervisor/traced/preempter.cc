@@ -1,7 +1,9 @@
 #include "sim/supervisor/traced/preempter.h"
 
 #include <algorithm>
+#include <string>
 
+#include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "sim/supervisor/traced/program.h"
 #include "sim/supervisor/traced/spin.h"
@@ -29,6 +31,7 @@ bool has_rival(const Program& program, const Thread& thread) {
 }  // namespace
 
 std::optional<int> Preempter::run(Program& program, Thread& thread, int signal) {
+  PLUMB_ASSERT(thread.id == program.running_thread, std::to_string(thread.id));
   const bool is_at_site = std::exchange(thread.is_at_site, false);
   std::optional<Walk> walk = std::exchange(thread.sequel, {});
   if (!plan_.is_on() || signal != 0 || !can_walk(thread) || !has_rival(program, thread))

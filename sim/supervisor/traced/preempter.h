@@ -13,6 +13,22 @@ class Program;
 struct Thread;
 
 // Carries out the fault `preempt` for the threads of one Program.
+//
+// The scheduler switches threads only at system calls, so it cannot find a race between two
+// instructions. This class stops a thread between calls. When a call returns, the PreemptionPlan
+// may order a Walk: walker.h moves the thread on by a drawn number of instructions, and the
+// scheduler then holds it there. When the hold ends, a sequel of the walk may go on from that
+// place.
+//
+// Order of calls, in each step: follow() if the simulator has a new order; run() for each turn of a
+// thread, also while the fault is off; take_preemptions() for the answer.
+//
+// Invariants
+//  1. Only the thread that the scheduler has picked is moved or held.
+//  2. A walk begins only at a stop that the seed decides, and never with a signal to deliver. So it
+//     ends at the same instruction in each replay.
+//  3. Each hold is reported once. A walk whose hold the shrinker has removed is still taken and
+//     charged, so that the later walks stay the same.
 class Preempter {
  public:
   void follow(sim::PreemptionOrder order, Nanos now) { plan_.follow(std::move(order), now); }

@@ -221,6 +221,7 @@ void Program::run_thread(Thread& thread) {
   try {
     if (thread.on_wake) std::exchange(thread.on_wake, {})(scheduler.woken_by(thread.id));
     if (thread.waits_for_disk) return;
+    PLUMB_ASSERT(!thread.is_in_vfork, std::to_string(thread.id));
     clock_page.publish(scheduler, wall_offset);
     const std::optional<int> stop = preempter.run(*this, thread, std::exchange(thread.signal, 0));
     clock_page.count_reads(scheduler);

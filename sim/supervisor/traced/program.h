@@ -49,6 +49,11 @@ struct ThreadSettings {
   bool keeps_privileges = false;  // as another user, until the next exec
 };
 
+// What the supervisor knows about a thread beyond its registers. A process has no struct of its
+// own: its first thread stands for it.
+//
+// A model that lets a thread wait calls Scheduler::wait(), and sets `on_wake`. That function runs
+// once, at the start of the thread's next turn, and may answer the call or begin another wait.
 struct Thread : Tracee {
   ThreadId id = 0;
   ThreadId process = 0;    // the id of its first thread
@@ -114,16 +119,33 @@ struct Socket {
   Nanos send_timeout = 0;
 };
 
-// All processes and threads of one node. The functions of calls.h work on its public members, but
+// All processes and threads of one node: of a Maelstrom node, or of one incarnation of a host. It
+// is the shell of the Scheduler. It resumes the thread that the scheduler picks, and follows its
+// calls, clones, execs, signals and end. The functions of calls.h work on its public members, but
 // only its own functions add or remove a thread, a process or a command.
 //
-// Invariants, which hold whenever no thread runs, and which run_threads() asserts at its end:
-// - `threads` and the scheduler have the same threads, each under its id.
-// - The first thread of a process stays in `threads` until the process ends, even after its own
-//   exit. Its id is that of the process, and lower than those of the other threads.
-// - real_pids[process] is the kernel's id of that first thread. The entry outlives the process.
-// - All threads of a process have the same command, and that command is in `commands_`.
-// - Each command in `commands_` has its standard streams. One that could not start has only those.
+// A *command* is a process that the simulator has started, with all its descendants. Programs see
+// ids that follow from the seed; real_id() and id_of() translate to and from those of the kernel.
+//
+// Order of calls, in each step
+//  1. set_clocks().
+//  2. What the simulator has asked for: start_command(), signal_command(), input and so on.
+//  3. run_threads(), and then next_deadline().
+//
+// A turn of a thread, in run_threads()
+//  1. Timers that are due fire, and threads whose files or memory have changed become ready.
+//  2. The scheduler picks a thread. If it has waited, its `on_wake` completes the call.
+//  3. The thread runs until it stops, spins or is preempted. It reads the time from the ClockPage.
+//  4. If it has stopped at a system call, dispatch_call() answers that, or lets the thread wait.
+//
+// Invariants, which hold whenever no thread runs, and which run_threads() asserts at its end
+//  1. `threads` and the scheduler have the same threads, each under its id.
+//  2. The first thread of a process stays in `threads` until the process ends, even after its own
+//     exit. Its id is that of the process, and lower than those of the other threads.
+//  3. real_pids[process] is the kernel's id of that first thread. The entry outlives the process.
+//  4. All threads of a process have the same command, and that command is in `commands_`.
+//  5. Each command in `commands_` has its standard streams. One that cannot start has only those.
+// Further, the parent in a vfork does not run before its child has called exec or has ended.
 class Program {
  public:
   // A Maelstrom node, which ends with its first process.

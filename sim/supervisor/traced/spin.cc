@@ -8,6 +8,7 @@
 #include <chrono>
 #include <utility>
 
+#include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "sim/supervisor/traced/calls.h"
 #include "sim/supervisor/traced/program.h"
@@ -96,6 +97,9 @@ Nanos draw_up_to(Scheduler& scheduler, Nanos limit) {
 }
 
 void wait_in_cycle(Program& program, const Thread& thread, Spin spin) {
+  PLUMB_ASSERT(!program.spins.waiting.contains(thread.id), "a thread spins twice");
+  PLUMB_ASSERT(spin.position < spin.cycle.addresses.size());
+  PLUMB_ASSERT(spin.nap > 0 && spin.nap <= Scheduler::kNapMax, std::to_string(spin.nap));
   Scheduler& scheduler = program.scheduler;
   const Nanos waited = scheduler.now() - spin.since;
   Nanos duration = kSpinMax - waited % kSpinMax;

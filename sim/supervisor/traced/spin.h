@@ -28,8 +28,28 @@ struct Spin {
   }
 };
 
+// The threads of one Program that spin.
+//
+// Only one thread runs at a time. A thread that waits for another one in a loop without a system
+// call would therefore run for ever. So the supervisor interrupts a thread that has computed for
+// long, and looks for a Cycle by single steps. A thread in a cycle then waits in the scheduler.
+//
+//              a cycle is found               its memory changes
+//     running ------------------> spinning ----------------------> ending
+//        ^                           | a signal                      | after a drawn delay
+//        +---------------------------+-------------------------------+
+//
 // A real timer decides when a thread is examined. That changes no result: a thread in a cycle has
 // the same states however long it runs, and any other thread goes on as if nothing had happened.
+//
+// Order of calls: wake_spinning_threads() before the scheduler picks a thread; run_to_next_stop()
+// for that thread; check_for_deadlock() when no thread can run.
+//
+// Invariants
+//  1. A thread has an entry in `waiting` from the start of its wait until its next turn. So it has
+//     none while it runs.
+//  2. Spin::position is an index of Cycle::addresses.
+//  3. 0 < Spin::nap <= Scheduler::kNapMax, so time passes even if threads wake each other for ever.
 struct Spins {
   std::map<ThreadId, Spin> waiting;
   // The lengths of the cycles so far, by the addresses of their instructions. They only save time.

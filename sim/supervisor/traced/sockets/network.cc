@@ -37,6 +37,7 @@ bool has_room(const IpSocket& socket, const std::string& datagram) {
 }  // namespace
 
 IpSocket& Network::add(std::uint64_t id, int family, int type) {
+  PLUMB_ASSERT(!active_.contains(id), std::to_string(id));
   IpSocket& socket = *(active_[id] = &sockets_.emplace_back());
   socket.id = id;
   socket.family = family;
@@ -185,6 +186,7 @@ void Network::enqueue(IpSocket& socket, Arrival arrival) {
 }
 
 void Network::dequeue(IpSocket& socket, int theirs) {
+  PLUMB_ASSERT(!socket.queue.empty());
   socket.queue.pop_front();
   drop_tokens(socket, theirs);
   if (socket.state == IpSocket::kListening) announce(socket);
@@ -249,6 +251,7 @@ void Network::on(IpSocket& socket, const socket_note::Acknowledged& acknowledged
 }
 
 void Network::on(IpSocket& socket, const socket_note::Taken& taken) {
+  PLUMB_ASSERT(taken.size <= socket.unsent, "taken before it was written");
   socket.unsent -= taken.size;
   if (socket.unsent < kSocketBuffer) socket.end.unplug();
   wake();
@@ -337,6 +340,7 @@ void Network::poll() {
   std::vector<IpSocket*> sockets;
   std::vector<pollfd> ends;
   for (const auto& [id, socket] : active_) {
+    PLUMB_ASSERT(socket->state != IpSocket::kOver, std::to_string(id));
     if (socket->end.descriptor() < 0) continue;
     sockets.push_back(socket);
     ends.push_back(

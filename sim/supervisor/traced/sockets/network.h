@@ -61,13 +61,35 @@ struct IpSocket {
   bool has_failed = false;
 };
 
-// The IP sockets of one host, and what the simulator's notes do to them.
+// The IP sockets of one incarnation of a host, and what the simulator's notes do to them.
 //
-// Invariants:
-// - A socket with a queue has a token if the queue has an entry or an error is unread. Each arrival
-//   adds a token and no removal does, so EPOLLET reports what Linux does.
-// - A socket is in `active_` until its state is kOver. Only these hold a port or take notes.
-// - acknowledged <= written.
+// A program that asks for an IP socket gets a Unix socket, whose other end is IpSocket::end. So no
+// packet can leave the run, and the kernel still does polls, dup, fork and close. A datagram or a
+// connection that waits for accept() stays in IpSocket::queue. A *token* is a byte that this class
+// writes to the Unix socket, so that the kernel reports it as readable.
+//
+//                listen()
+//     kFresh -------------> kListening --------------------------+
+//        | connect()                                             v
+//        +--------> kConnecting ------> kConnected ----------> kOver
+//                                           ^      both sides have finished,
+//                         the note Accepted |      a reset, or a failure
+//
+// A close or a failure leads to kOver from any state. Sockets of UDP and netlink are kFresh until
+// then.
+//
+// Order of calls
+//  1. take() for each note, at the start of a step.
+//  2. For socket(): create(), then attach(). A connection that arrives is attached by accept().
+//  3. poll() when no thread can run, and before a port is looked up. Only this finds a close().
+//  4. close_all(), after the processes of the host have been killed.
+//
+// Invariants
+//  1. A socket with a queue has a token if the queue has an entry or an error is unread. Each
+//     arrival adds a token and no removal does, so EPOLLET reports what Linux does.
+//  2. A socket is in `active_` until its state is kOver. Only these hold a port or take notes.
+//  3. No id is used twice: this class gives even ones, and the simulator odd ones.
+//  4. acknowledged <= written, and the simulator takes no more bytes than are `unsent`.
 class Network {
  public:
   explicit Network(Host& host) : host_(host) { listener_.listen(); }

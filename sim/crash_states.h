@@ -7,7 +7,7 @@
 
 #include "sim/disk_state.h"
 
-// What a loss of power can leave of a disk. sim/hosts/FILES.md has the rules.
+// What a loss of power can leave of a disk. docs/testing/simulated-disk.md has the rules.
 namespace plumbline::sim {
 
 // The decisions of one loss of power. Each is asked for at most once.

@@ -19,7 +19,7 @@ class SimDisk;
 
 // A node's disk as unchanged programs use it. Only what a call promises is durable, for the range
 // that it names. DiskSettings::file_system says what else ext4 and XFS guarantee to such a program;
-// sim/hosts/FILES.md has the rules.
+// docs/testing/simulated-disk.md has the rules.
 //
 // It records what a real file system has already accepted. So only syncs and wait() take time, only
 // syncs fail, and changes have their effect even while the node is dying.

@@ -1,20 +1,13 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 
 #include "network/http2/call.h"
+#include "network/http2/reply.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::http2 {
-
-struct CallOptions {
-  Instant deadline = Instant::never();
-  Metadata metadata;
-  // Asked every few milliseconds while begin() or call() waits. False cancels the call.
-  std::function<bool()> is_wanted = {};
-};
 
 // A call as its client sees it. The call is cancelled when this is destroyed before its end.
 class ClientCall : public Call {
@@ -36,14 +29,6 @@ class ClientCall : public Call {
   explicit ClientCall(Call call) : Call(std::move(call)) {}
   // A call that has failed for lack of a connection.
   explicit ClientCall(GrpcStatus failure);
-};
-
-// What became of a call with one request and one response.
-struct Reply {
-  GrpcStatus status;
-  bool unprocessed = false;  // the server has certainly not begun the call
-  Bytes message;             // when the status is OK
-  Room room = {};            // of a long message that a LocalClient has received
 };
 
 struct ClientOptions {

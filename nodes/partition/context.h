@@ -8,6 +8,7 @@
 #include <string>
 #include <tuple>
 
+#include "nodes/partition/host/parts.h"
 #include "nodes/partition/options.h"
 #include "nodes/partition/placement/members.h"
 #include "nodes/partition/placement/registry.h"

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "nodes/partition/host/parts.h"
 #include "nodes/partition/options.h"
 #include "nodes/partition/placement/registry.h"
 #include "nodes/replica/store_node.h"

@@ -7,12 +7,18 @@
 #include <vector>
 
 #include "network/http2/rate_limit.h"
-#include "nodes/partition/host/parts.h"
+#include "nodes/partition/pipeline/functions.h"
 #include "nodes/partition/pipeline/stages.h"
 #include "nodes/partition/planner/limits.h"
-#include "nodes/partition/planner/planner.h"
 #include "nodes/partition/state_store/stores.h"
 #include "nodes/raft/types.h"
+
+namespace plumbline::placement {
+class Registry;
+}
+namespace plumbline::planner {
+struct Plan;
+}
 
 namespace plumbline::partition {
 
@@ -46,7 +52,7 @@ struct Options {
   state_store::MakeStateStore make_store = [](World& world) {
     return state_store::make_engine_store(world);
   };
-  OnApply on_apply;
+  pipeline::OnApply on_apply;
 
   // On loopback, the node refuses other names in the header Host than those of these URLs.
   std::vector<std::string> origins = {};

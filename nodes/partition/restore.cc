@@ -4,9 +4,13 @@
 #include <optional>
 #include <set>
 
+#include "nodes/partition/host/layout.h"
 #include "nodes/partition/host/registry_machine.h"
+#include "nodes/partition/host/storage.h"
 #include "nodes/partition/pipeline/renewal.h"
 #include "nodes/replica/first_log.h"
+#include "nodes/replica/group_host.h"
+#include "nodes/replica/replica.h"
 #include "nodes/service/backup/archive.h"
 
 namespace plumbline::partition {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "nodes/partition/options.h"
+#include "nodes/replica/options.h"
 
 namespace plumbline::partition {
 

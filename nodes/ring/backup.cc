@@ -7,6 +7,7 @@
 #include "nodes/base/little_endian.h"
 #include "nodes/ring/codec.h"
 #include "nodes/ring/node.h"
+#include "nodes/ring/scanner.h"
 
 namespace plumbline::ring {
 namespace {

@@ -10,6 +10,12 @@
 
 #include "nodes/base/hex.h"
 #include "nodes/ring/codec.h"
+#include "nodes/ring/hints.h"
+#include "nodes/ring/membership.h"
+#include "nodes/ring/owner.h"
+#include "nodes/ring/peers.h"
+#include "nodes/ring/repair.h"
+#include "nodes/ring/scanner.h"
 
 namespace plumbline::ring {
 namespace {
@@ -32,12 +38,14 @@ Node::Node(World& world, Options options, Parts parts, std::function<void()> rea
       local_(world, options_, *parts_.storage),
       remote_(world, options_, local_, *parts_.carrier,
               [this](NodeId from, Message message) { dispatch(from, std::move(message)); }),
-      owner_(world, options_, local_, remote_),
-      repair_(world, options_, local_, remote_),
-      hints_(world, options_, local_, remote_, repair_),
-      processor_(world, options_, local_, remote_, hints_),
-      membership_(world, options_, local_, remote_, repair_, parts_.discovery.get()),
-      peers_(world, options_, local_, remote_, membership_) {
+      owner_(std::make_unique<Owner>(world, options_, local_, remote_)),
+      repair_(std::make_unique<Repair>(world, options_, local_, remote_)),
+      hints_(std::make_unique<Hints>(world, options_, local_, remote_, *repair_)),
+      processor_(world, options_, local_, remote_, *hints_),
+      scanner_(std::make_unique<Scanner>(world, options_, local_, remote_, *repair_, processor_)),
+      membership_(std::make_unique<Membership>(world, options_, local_, remote_, *repair_,
+                                               parts_.discovery.get())),
+      peers_(std::make_unique<Peers>(world, options_, local_, remote_, *membership_)) {
   PLUMB_ASSERT(!problem_of(options_), *problem_of(options_));
   local_.on_view([this] { announce_view(); });
   world.tasks.spawn("ring", [this, ready = std::move(ready)](Yield& yield) {
@@ -46,18 +54,20 @@ Node::Node(World& world, Options options, Parts parts, std::function<void()> rea
       return world_.tasks.halt(started.error().message());
     }
     ready();
-    hints_.run(yield);
+    hints_->run(yield);
   });
 }
+
+Node::~Node() = default;
 
 Status Node::start(Yield& yield) {
   if (!parts_.discovery && options_.founders.size() <= 1) local_.halt_on_damage();
   Status done = local_.open(yield);
   if (!done) return done;
-  peers_.start();
-  done = membership_.start(yield);
+  peers_->start();
+  done = membership_->start(yield);
   if (!done) return done;
-  repair_.start([this] { membership_.wake(); });
+  repair_->start([this] { membership_->wake(); });
   world_.transport.set_receiver([this](NodeId from, BytesView payload) { receive(from, payload); });
   return parts_.controller ? parts_.controller->start(*this) : Status();
 }
@@ -89,7 +99,7 @@ void Node::announce_view() {
     }
     options_.notice({Notice::Level::kInfo, text});
   }
-  if (membership_.is_displaced()) {
+  if (membership_->is_displaced()) {
     options_.notice(
         {.text = advise(options_.advised,
                         "serves no more, because a process at " +
@@ -111,8 +121,8 @@ Metrics Node::metrics() const {
           .pairs = totals.pairs,
           .tombstones = totals.tombstones,
           .size_bytes = totals.bytes,
-          .hint_bytes = hints_.bytes(),
-          .repaired = repair_.fetched(),
+          .hint_bytes = hints_->bytes(),
+          .repaired = repair_->fetched(),
           .epoch = local_.record().epoch};
 }
 
@@ -120,32 +130,32 @@ void Node::receive(NodeId from, BytesView payload) {
   std::optional<Message> message = decode_message(payload);
   if (!message || from == world_.self) return world_.trace.emit(kForeignMessage, from.value);
   if (local_.stamp() != 0) return dispatch(from, std::move(*message));
-  membership_.note_caller(from);
-  if (message->view) membership_.note_offer(from, message->view->record);
+  membership_->note_caller(from);
+  if (message->view) membership_->note_offer(from, message->view->record);
 }
 
 void Node::dispatch(NodeId from, Message message) {
   // Under another view, only that view shows to which ring the sender belongs.
   if (message.view || message.stamp == local_.stamp()) {
-    if (from != world_.self && !peers_.admit(from, message)) return;
+    if (from != world_.self && !peers_->admit(from, message)) return;
     processor_.receive_mark(message.mark);
   }
   if (message.kind == Message::Kind::kView)
-    return membership_.receive_view(from, std::move(message));
+    return membership_->receive_view(from, std::move(message));
   if (message.is_answer()) {
     if (message.kind == Message::Kind::kStored && !message.refused)
-      hints_.confirm(message.call, from);
+      hints_->confirm(message.call, from);
     return remote_.receive_answer(from, std::move(message));
   }
   // R-ring-30. If the sender's view is the newer one, it sends that in return.
   if (message.stamp != local_.stamp()) return remote_.send_view(from);
-  if (message.kind == Message::Kind::kReport) return repair_.receive(from, message.report);
+  if (message.kind == Message::Kind::kReport) return repair_->receive(from, message.report);
   // A node that has just joined may not know yet that the ring waits. Each request begins by
   // reading, so it has no effect without this answer.
   const bool reads =
       message.kind == Message::Kind::kGet || message.kind == Message::Kind::kGetNoValue;
-  if (reads && peers_.find_awaited()) return;
-  owner_.receive(from, std::move(message));
+  if (reads && peers_->find_awaited()) return;
+  owner_->receive(from, std::move(message));
 }
 
 }  // namespace plumbline::ring

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "nodes/fiber/read_in_room.h"
+#include "nodes/ring/hints.h"
 
 namespace plumbline::ring {
 namespace {

@@ -8,12 +8,13 @@
 
 #include "nodes/fiber/sync.h"
 #include "nodes/fiber/write_window.h"
-#include "nodes/ring/hints.h"
 #include "nodes/ring/local_repo.h"
 #include "nodes/ring/quorum/operation.h"
 #include "nodes/ring/remote_repo.h"
 
 namespace plumbline::ring {
+
+class Hints;
 
 struct Answer {
   quorum::Outcome outcome = quorum::Outcome::kUnknown;  // never kOpen

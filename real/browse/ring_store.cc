@@ -1,6 +1,7 @@
 #include "nodes/fiber/write_window.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/node.h"
+#include "nodes/ring/scanner.h"
 #include "real/browse/plain_stores.h"
 
 namespace plumbline::browse {

@@ -8,6 +8,7 @@
 
 #include "nodes/log/owner.h"
 #include "nodes/ring/backup.h"
+#include "nodes/ring/membership.h"
 #include "nodes/ring/node.h"
 #include "nodes/world/memory_budget.h"
 #include "real/asio/address.h"

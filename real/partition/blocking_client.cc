@@ -3,6 +3,8 @@
 #include <future>
 #include <utility>
 
+#include "real/asio/asio_world.h"
+
 namespace plumbline::partition {
 
 // A world without a directory and without a port always opens.

@@ -6,8 +6,11 @@
 #include <type_traits>
 
 #include "nodes/partition/client/client.h"
-#include "real/asio/asio_world.h"
 #include "real/asio/loop.h"
+
+namespace plumbline::real {
+class AsioWorld;
+}
 
 namespace plumbline::partition {
 

@@ -5,6 +5,8 @@
 #include "nodes/ring/discovery/node.h"
 #include "nodes/ring/http/http.h"
 #include "nodes/ring/node.h"
+#include "nodes/ring/peers.h"
+#include "nodes/ring/repair.h"
 #include "nodes/world/address.h"
 #include "scenarios/procedures/process.h"
 #include "scenarios/procedures/store_kind.h"

@@ -1,8 +1,9 @@
 #include "nodes/partition/client/connections.h"
 
 #include <utility>
-#include "nodes/base/hex.h"
 
+#include "network/http2/client.h"
+#include "nodes/base/hex.h"
 #include "nodes/world/address.h"
 
 namespace plumbline::partition {

@@ -4,7 +4,13 @@
 #include <memory>
 #include <string>
 
-#include "network/http2/client.h"
+#include "network/http2/reply.h"
+#include "nodes/fiber/fiber.h"
+#include "nodes/world/world.h"
+
+namespace plumbline::http2 {
+class Client;
+}
 
 namespace plumbline::partition {
 

@@ -10,6 +10,7 @@
 #include "nodes/partition/host/signal.h"
 #include "nodes/partition/host/storage.h"
 #include "nodes/partition/pipeline/apply.h"
+#include "nodes/partition/pipeline/stages.h"
 #include "nodes/replica/group_host.h"
 #include "nodes/replica/replica.h"
 
@@ -42,18 +43,13 @@ struct Part {
   Amount written = {};  // or removed, since the node has started
 };
 
-// Called for each command that a replica applies, with its state after it. The index is zero for a
-// command that is not logged.
-using OnApply = std::function<void(LogIndex, const mkv::GroupState&, const mkv::Command&,
-                                   const pipeline::Effects&)>;
-
 // All replicas of a node that have a state. Each change is staged at once, so the store always
 // has the records of one instant.
 class Parts {
  public:
   struct Ports {
     pipeline::Functions functions;
-    OnApply on_apply;  // may be absent
+    pipeline::OnApply on_apply;  // may be absent
     // A replica has begun, or has another shape or open transactions.
     std::function<void(const Part&)> on_change;
   };

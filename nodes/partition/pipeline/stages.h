@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "network/partition/command.pb.h"
+#include "nodes/base/ids.h"
 #include "nodes/base/result.h"
 
 namespace plumbline {
@@ -31,5 +32,12 @@ StageKinds standard_stages();
 Result<std::vector<Stage>> make_stages(const mkv::Shape& shape, const StageKinds& kinds);
 // How many changes the partition's binlog keeps; zero: it has none.
 std::uint64_t binlog_length(const mkv::Shape& shape);
+
+struct Effects;  // apply.h
+
+// Called for each command that a replica applies, with its state after it. The index is zero for a
+// command that is not logged.
+using OnApply =
+    std::function<void(LogIndex, const mkv::GroupState&, const mkv::Command&, const Effects&)>;
 
 }  // namespace plumbline::pipeline

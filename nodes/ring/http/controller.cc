@@ -6,6 +6,7 @@
 #include "nodes/ring/http/http.h"
 #include "nodes/ring/http/monitoring.h"
 #include "nodes/ring/http/routes.h"
+#include "nodes/ring/membership.h"
 
 namespace plumbline::ring {
 namespace {

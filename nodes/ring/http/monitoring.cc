@@ -6,6 +6,8 @@
 #include <string>
 
 #include "nodes/base/why.h"
+#include "nodes/ring/peers.h"
+#include "nodes/ring/repair.h"
 #include "nodes/service/directory/listed_nodes.h"
 
 namespace plumbline::ring {

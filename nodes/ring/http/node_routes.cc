@@ -10,6 +10,9 @@
 #include "nodes/ring/codec.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/http/routes.h"
+#include "nodes/ring/membership.h"
+#include "nodes/ring/peers.h"
+#include "nodes/ring/repair.h"
 
 namespace plumbline::ring::routes {
 namespace {

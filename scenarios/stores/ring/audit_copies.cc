@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "nodes/base/little_endian.h"
+#include "nodes/ring/repair.h"
 #include "scenarios/stores/ring/ring_audit.h"
 
 namespace plumbline::scenarios {

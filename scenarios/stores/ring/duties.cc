@@ -1,6 +1,7 @@
 #include "scenarios/stores/ring/duties.h"
 
 #include "nodes/ring/node.h"
+#include "nodes/ring/repair.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/stores/raft/duties.h"
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/ring/membership.h"
 #include "scenarios/stores/ring/node_status.h"
 #include "scenarios/stores/ring/ring_operator.h"
 #include "scenarios/stores/ring/ring_system.h"

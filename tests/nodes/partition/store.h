@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <gtest/gtest.h>
+#include "network/http2/client.h"
 #include "nodes/partition/client/client.h"
 #include "nodes/partition/node.h"
 #include "nodes/world/address.h"

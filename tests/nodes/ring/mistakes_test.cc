@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include "nodes/ring/repair.h"
 #include "sim/disk_state.h"
 #include "tests/nodes/ring/small_ring.h"
 

@@ -2,6 +2,8 @@
 
 #include "nodes/ring/backup.h"
 #include "nodes/ring/codec.h"
+#include "nodes/ring/membership.h"
+#include "nodes/ring/repair.h"
 #include "tests/nodes/ring/small_ring.h"
 
 namespace plumbline::ring {

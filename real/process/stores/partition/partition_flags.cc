@@ -4,6 +4,7 @@
 
 #include "nodes/base/lower_case.h"
 #include "nodes/base/typed_text.h"
+#include "nodes/partition/pipeline/operations.h"
 #include "nodes/partition/placement/policy.h"
 #include "nodes/partition/placement/registry.h"
 #include "real/meters/meters.h"

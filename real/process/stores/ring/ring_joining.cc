@@ -10,6 +10,7 @@
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
 #include "nodes/ring/http/answers.h"
+#include "nodes/ring/membership.h"
 #include "nodes/ring/node.h"
 #include "nodes/service/diagnosis/report.h"
 #include "nodes/service/front/front.h"

@@ -18,7 +18,7 @@ if(NOT weave_status EQUAL 0)
 endif()
 
 string(REPLACE "\n" ";" woven_sources "${woven_sources}")
-# A header that is woven from now on hides one that objects were compiled with, and neither Ninja nor ccache would notice.
+# A header that is woven from now on hides one that objects were compiled with, and Ninja would not notice.
 set(woven_headers ${woven_sources})
 list(FILTER woven_headers INCLUDE REGEX "\\.h$")
 string(MD5 woven_headers "${woven_headers}")
@@ -29,3 +29,11 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${woven_sources})
 
 target_include_directories(plumbline_flags BEFORE INTERFACE
   $<BUILD_INTERFACE:${PLUMBLINE_WOVEN_DIR}>)
+
+# ccache gives this build the release build's object of each unit that has no plant and includes no
+# woven header. For that it ignores the flags that only this build has. They act only through the
+# preprocessor, so ccache must compare its output: the direct mode would miss their effect.
+if(CCACHE)
+  list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_NODIRECT=1
+    "CCACHE_IGNOREOPTIONS=-DPLUMBLINE_PLANTS=1 -DPLUMBLINE_WOVEN_HEADERS=* -Iwoven")
+endif()

@@ -40,7 +40,6 @@ else()
 endif()
 
 include(cmake/rooms.cmake)
-include(cmake/moves.cmake)
 include(cmake/tests.cmake)
 # Another project that includes this one (docs/testing/own-system.md) links what is found here.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)
@@ -78,9 +77,6 @@ if(NOT PLUMBLINE_CHECKER_ONLY)
 endif()
 
 add_subdirectory(checker)
-if(PROJECT_IS_TOP_LEVEL)
-  add_library(checker ALIAS plumbline_checker)  # its name in release 0.1.0
-endif()
 if(PLUMBLINE_CHECKER_ONLY)
   if(BUILD_TESTING)
     add_subdirectory(tests)
@@ -94,9 +90,6 @@ add_subdirectory(real)
 add_subdirectory(reports)
 add_subdirectory(scenarios)
 if(PROJECT_IS_TOP_LEVEL)
-  # Names of release 0.1.0. Below another project they could collide with its targets.
-  add_library(sim ALIAS plumbline_sim)
-  add_library(reports ALIAS plumbline_reports)
   if(NOT PLUMBLINE_QUICK)
     add_subdirectory(packaging)
   endif()

@@ -25,6 +25,8 @@ else()
   plumbline_private_options(-w)
   target_include_directories(plumbline_flags SYSTEM INTERFACE ${plumbline_SOURCE_DIR})
 endif()
+target_include_directories(plumbline_flags SYSTEM INTERFACE
+  $<BUILD_INTERFACE:${plumbline_BINARY_DIR}/generated>)
 if(PLUMBLINE_WERROR)
   plumbline_private_options(-Werror)
 endif()

@@ -1,14 +1,7 @@
 # Runs at the installation. Copies the headers that the file `header_list` names, and all that they
 # include, from the first of `header_roots` that has them to `header_folder`.
 
-set(wanted "")
-file(STRINGS ${header_list} rows REGEX "^[a-z]")
-foreach(row IN LISTS rows)
-  string(REGEX MATCHALL "[^ :]+" names "${row}")
-  list(POP_FRONT names folder)
-  list(TRANSFORM names REPLACE ".+" "${folder}/\\0.h")
-  list(APPEND wanted ${names})
-endforeach()
+file(STRINGS ${header_list} wanted REGEX "^[a-z]")
 set(listed ${wanted})
 if(NOT IS_ABSOLUTE ${header_folder})
   set(header_folder ${CMAKE_INSTALL_PREFIX}/${header_folder})
@@ -31,6 +24,6 @@ while(wanted)
     string(REPLACE "\"" "" included "${included}")
     list(APPEND wanted ${included})
   elseif(place GREATER -1) # other files belong to libraries, such as Protobuf
-    message(FATAL_ERROR "there is no ${header}; if it has moved, add a row to cmake/moves.txt")
+    message(FATAL_ERROR "there is no ${header}; correct its path in ${header_list}")
   endif()
 endwhile()

@@ -50,7 +50,7 @@ foreach(proto controller/kv partition/messages wire/messages etcd/admin etcd/aut
   install(FILES ../network/${proto}.proto DESTINATION ${headers}/network/${parent})
 endforeach()
 
-# A program written against an earlier minor version keeps working (tests/released).
+# A program that follows the manual of an earlier minor version keeps working.
 write_basic_package_version_file(plumblineConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES cmake/plumblineConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/plumblineConfigVersion.cmake
   DESTINATION ${package})

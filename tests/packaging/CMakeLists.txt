@@ -1,4 +1,4 @@
-foreach(script any_language command_line nights protos recipes service)
+foreach(script any_language command_line manual nights protos recipes service)
   plumbline_script(${script} BUILD)
 endforeach()
 plumbline_script(consumers BUILD Installed NAME consumers_installed)

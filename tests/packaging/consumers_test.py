@@ -71,11 +71,6 @@ class Installed(Consumer):
         self.call("cmake", "--build", "build")
         self.call("build/consumer")
 
-    def test_a_node_of_the_ring_can_be_embedded(self):
-        source = (installed.ROOT / "examples/ring/main.cc").read_text(encoding="utf-8")
-        self.configure("find_package(plumbline REQUIRED COMPONENTS embed)", "embed", source)
-        self.call("cmake", "--build", "build")
-
     def test_the_example_of_partitions_runs(self):
         shutil.copytree(installed.ROOT / "examples/partition", self.folder / "example")
         self.call("cmake", "-GNinja", "-S", "example", "-B", "build", WARNINGS)
@@ -92,6 +87,19 @@ class Installed(Consumer):
                             ("REQUIRED COMPONENTS sim", "plumbline has no component sim")]:
             told = self.configure(f"find_package(plumbline {words})", "checker", CHECKER, code=1)
             self.assertIn(line, " ".join(told.stderr.split()))
+
+    def test_both_packages_accept_requests_for_earlier_versions_but_not_for_later_ones(self):
+        for name, folder in [("plumbline", "packaging"), ("plumkv", "real/sdk")]:
+            # The version file alone decides, so no compiler or library is needed.
+            shutil.copy(self.build / folder / f"{name}ConfigVersion.cmake", self.folder)
+            (self.folder / f"{name}Config.cmake").touch()
+            for version, code in [("0.1", 0), ("0.2", 0), ("0.3", 0), ("0.4", 0), ("0.5", 0),
+                                  ("0.6", 0), ("0.7", 0), ("0.99", 1), ("1.0", 1)]:
+                (self.folder / "find.cmake").write_text(
+                    f'find_package({name} {version} REQUIRED PATHS "{self.folder}" '
+                    "NO_DEFAULT_PATH)", "utf-8")
+                with self.subTest(name=name, version=version):
+                    self.call("cmake", "-P", "find.cmake", code=code)
 
 
 class FromSource(Consumer):

@@ -1,5 +1,5 @@
-// A program written against release 496d5ff: it fills a store, or checks what it once filled.
-// It stays as it is, because it proves that such programs still compile and work.
+// Fills a store, or checks that it holds every value. The archives 496d5ff and mvcc-e128fd6 in
+// testdata hold these keys and values, so key_of() and value_of() must not change.
 //
 //   released_client fill|check 1=127.0.0.1:8001 2=127.0.0.1:8002 ...
 

@@ -1,11 +1,10 @@
-"""Programs and data of released versions work with today's build.
+"""Data of the first releases opens with today's build.
 
-Usage: released_test.py PLUMBD PLUMBCTL CLIENT SIMULATION
+Usage: released_test.py PLUMBD PLUMBCTL CLIENT
 """
 
 import json
 import pathlib
-import subprocess
 import tarfile
 import unittest
 
@@ -100,11 +99,6 @@ class Released(unittest.TestCase):
         self.client("fill")
         self.client("check")
 
-    def test_a_simulation_program_works(self):
-        done = subprocess.run([given.simulation], capture_output=True, text=True,
-                              timeout=SECONDS_MAX)
-        self.assertEqual((done.returncode, done.stdout), (0, "done\n"))
-
 
 if __name__ == "__main__":
-    main("plumbd", "plumbctl", "client", "simulation")
+    main("plumbd", "plumbctl", "client")

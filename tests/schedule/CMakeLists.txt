@@ -20,7 +20,7 @@ set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   testbed_explorer) # test_scenarios, testbed_daily
 set(tidy "tidy_(banned_calls|dependencies|requirements|style|wording)" test_plants)
 set(first test_.* unsent_requests nodes_storage_.* suite_.*
-  "released(_data_Sixth|_flags|_manual)?" operating_day)
+  "released(_data_Sixth)?" operating_day)
 set(more .*)
 
 # These run again under the sanitizers for addresses and undefined behaviour. Seeds and fuzzers
@@ -47,7 +47,7 @@ set(processes .*_in_a_browser controller released released_data_.* sdk grpcio ri
 # A cluster that is starved elects all the time, so these have the machine for themselves.
 set(serial test_harness_slow .*_bench)
 # Two installations at a time would write the same files of the build.
-set(installs packaging_.* consumers_.* released_interface etcd_dkv)
+set(installs packaging_.* consumers_.* etcd_dkv)
 
 # In a new build ctest knows no durations, and a long test that starts last leaves cores idle.
 set(long "test_nodes_(etcd|log|storage)" released_data_.* operating_day testbed_explorer tidy_readme

@@ -127,8 +127,6 @@ def check_includes(rules, tree_):
                 wrong = check_foreign(rules, module, header) or check_ours(rules, module, other)
             elif header == "plumbline_plants.h":
                 wrong = ""  # made by the plants build
-            elif header not in tree_.texts and module == "tests/released":
-                wrong = ""  # a former path, which cmake/moves.txt forwards
             elif header not in tree_.texts:
                 wrong = f'"{header}" is no file of this tree (paths begin at its root)'
             else:

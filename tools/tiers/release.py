@@ -52,6 +52,7 @@ LATER_BUILDS = ("quick plumbline", "plants plumbline", "gcc plumbline plumbd plu
 STEPS = {
     "hosts": run_commands("test hosts"),
     "upgrade": run_commands("test upgrade d2b3112e"),  # the previous release
+    "manual": run_commands("test manual d2b3112e"),
     "kubernetes": run_commands("test kubernetes"),
     "sources": run_labelled("release", "release"),
     "workflows": run_commands("test workflows"),

@@ -1,7 +1,7 @@
 plumbline_room(plumbline_reports DEPS checker_history checker_verdict checker_explain checker_guarantees
   LIBS nlohmann_json::nlohmann_json fmt::fmt)
 # Only a header of Boost.Beast is used, so a program that links this library needs no Boost.
-target_link_libraries(plumbline_reports PRIVATE $<BUILD_INTERFACE:Boost::headers>)
+target_link_libraries(plumbline_reports PRIVATE $<BUILD_INTERFACE:Boost::headers> nettle)
 
 # Defines a function of diagram/page_files.h, which returns these files of diagram/page.
 function(plumbline_embed_in_reports function)

@@ -1,1 +1,2 @@
 plumbline_room(nodes_hash_ring DEPS nodes_base nodes_quorum)
+target_link_libraries(nodes_hash_ring PRIVATE nettle)

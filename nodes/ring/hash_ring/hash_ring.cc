@@ -3,18 +3,23 @@
 
 #include "nodes/ring/hash_ring/hash_ring.h"
 
+#include <nettle/md5.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "nodes/base/assert.h"
 #include "nodes/base/little_endian.h"
-#include "nodes/ring/hash_ring/md5.h"
 
 namespace plumbline::hash_ring {
 
 Position position_of(BytesView text) {
-  const auto digest = md5(text);
-  return {load<std::int64_t>(digest.data()), load<std::int64_t>(digest.data() + 8)};
+  md5_ctx context{};
+  md5_init(&context);
+  md5_update(&context, text.size(), reinterpret_cast<const std::uint8_t*>(text.data()));
+  char digest[MD5_DIGEST_SIZE];
+  md5_digest(&context, sizeof digest, reinterpret_cast<std::uint8_t*>(digest));
+  return {load<std::int64_t>(digest), load<std::int64_t>(digest + 8)};
 }
 
 HashRing::HashRing(const std::vector<Member>& members, std::uint32_t copies,

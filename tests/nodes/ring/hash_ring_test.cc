@@ -7,6 +7,9 @@
 #include <cstdio>
 #include <map>
 
+#include "nodes/base/hex.h"
+#include "nodes/base/little_endian.h"
+
 namespace plumbline::hash_ring {
 namespace {
 
@@ -77,6 +80,21 @@ TEST(HashRing, DoesNotDependOnTheOrderOfItsMembers) {
 TEST(HashRing, GivesEachMemberACopyWhenThereAreFewerThanCopies) {
   const HashRing ring(members_of(2), 3);
   for (int i = 0; i < 100; ++i) EXPECT_EQ(ring.owners_of(key(i)).size(), 2U);
+}
+
+// The examples of RFC 1321. Stored rings depend on these positions.
+TEST(HashRing, PositionIsTheMd5OfTheText) {
+  const auto digest_of = [](BytesView text) {
+    const auto [first, second] = position_of(text);
+    Bytes digest;
+    append_number(digest, first);
+    append_number(digest, second);
+    return to_hex(digest);
+  };
+  EXPECT_EQ(digest_of({}), "d41d8cd98f00b204e9800998ecf8427e");
+  EXPECT_EQ(digest_of("abc"), "900150983cd24fb0d6963f7d28e17f72");
+  EXPECT_EQ(digest_of("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"),
+            "d174ab98d277d9f5a5611c2c9f419d9f");
 }
 
 // R-ring-19. A member's load is its share of all positions, which many keys approach.

@@ -1,31 +1,25 @@
 #include "nodes/base/typed_text.h"
 
 #include <algorithm>
-#include <cwchar>
-#include <locale>
+#include <boost/locale/encoding_utf.hpp>
 #include <optional>
 
 namespace plumbline {
 namespace {
 
-// The destructor of the base is protected.
-struct Utf16Decoder : std::codecvt<char16_t, char8_t, std::mbstate_t> {};
-
 std::optional<std::string> utf16_as_utf8(BytesView bytes, bool is_little_endian) {
+  namespace conv = boost::locale::conv;
   const std::size_t high = is_little_endian ? 1 : 0;
   std::u16string units(bytes.size() / 2, u'\0');
   for (std::size_t i = 0; i < units.size() * 2; ++i)
     units[i / 2] |= static_cast<unsigned char>(bytes[i]) << (i % 2 == high ? 8 : 0);
-  std::u8string text(units.size() * 3, u8'\0');
-  std::mbstate_t state{};
-  const char16_t* read = nullptr;
-  char8_t* written = nullptr;
-  Utf16Decoder().out(state, units.data(), units.data() + units.size(), read, text.data(),
-                     text.data() + text.size(), written);
   // UTF-32 would pass for UTF-16 with zeros.
-  if ((read - units.data()) * 2 != std::ssize(bytes) || units.find(u'\0') != units.npos)
+  if (bytes.size() % 2 != 0 || units.find(u'\0') != units.npos) return std::nullopt;
+  try {
+    return conv::utf_to_utf<char>(units, conv::stop);
+  } catch (const conv::conversion_error&) {
     return std::nullopt;
-  return std::string(text.data(), written);
+  }
 }
 
 }  // namespace

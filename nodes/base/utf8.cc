@@ -1,28 +1,24 @@
 #include "nodes/base/utf8.h"
 
+#include <boost/locale/utf.hpp>
 #include <cstdint>
+#include <iterator>
 
 #include "nodes/base/little_endian.h"
 
 namespace plumbline {
 
-std::size_t character_bytes(BytesView text) {
-  const auto byte = [&](std::size_t i) {
-    return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U;
-  };
-  const unsigned first = byte(0);
-  if (first < 0x80) return 1;
-  const std::size_t size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  unsigned character = first & (0x7fU >> size);
-  for (std::size_t i = 1; i < size; ++i) {
-    if ((byte(i) & 0xc0) != 0x80) return 0;
-    character = character << 6 | (byte(i) & 0x3f);
-  }
-  constexpr unsigned kSmallest[] = {0, 0, 0x80, 0x800, 0x10000};
-  const bool is_surrogate = character >= 0xd800 && character < 0xe000;
-  const bool is_valid = first >= 0xc2 && first < 0xf8 && character >= kSmallest[size] &&
-                        character <= 0x10ffff && !is_surrogate;
-  return is_valid ? size : 0;
+std::size_t character_bytes(BytesView bytes) {
+  namespace utf = boost::locale::utf;
+  auto next = bytes.begin();
+  const utf::code_point code = utf::utf_traits<char>::decode(next, bytes.end());
+  return utf::is_valid_codepoint(code) ? next - bytes.begin() : 0;
+}
+
+Bytes encode_utf8(std::uint32_t code) {
+  Bytes bytes;
+  boost::locale::utf::utf_traits<char>::encode(code, std::back_inserter(bytes));
+  return bytes;
 }
 
 bool is_utf8(BytesView bytes) {

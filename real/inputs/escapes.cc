@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "nodes/base/hex.h"
+#include "nodes/base/utf8.h"
 
 namespace plumbline::real {
 namespace {
@@ -25,14 +26,6 @@ std::optional<std::uint32_t> code_in(std::string_view digits, int base) {
   return error == std::errc() && end == last ? std::optional(code) : std::nullopt;
 }
 
-std::string utf8_of(std::uint32_t code) {
-  if (code < 0x80) return {static_cast<char>(code)};
-  const unsigned more = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  std::string bytes = {static_cast<char>(0xff80U >> more | code >> 6 * more)};
-  for (unsigned i = more; i-- > 0;) bytes += static_cast<char>(0x80 | (code >> 6 * i & 0x3f));
-  return bytes;
-}
-
 // JSON within JSON has more than one backslash.
 Unescaped read_backslash(std::string_view text) {
   const std::size_t at = text.find_first_not_of('\\');
@@ -45,9 +38,9 @@ Unescaped read_backslash(std::string_view text) {
     return {{text[at] == 't' ? '\t' : text[at]}, at + 1};
   const std::size_t low = text.find_first_not_of('\\', at + 5);
   if (*code >> 10 != 0x36 || low == std::string_view::npos || low + 5 > text.size())
-    return {utf8_of(*code), at + 5};
+    return {encode_utf8(*code), at + 5};
   const std::uint32_t rest = code_in(text.substr(low + 1, 4), 16).value_or(0);
-  return {utf8_of(0x10000 + ((*code & 0x3ff) << 10) + (rest & 0x3ff)), low + 5};
+  return {encode_utf8(0x10000 + ((*code & 0x3ff) << 10) + (rest & 0x3ff)), low + 5};
 }
 
 Unescaped read_entity(std::string_view text) {
@@ -60,7 +53,7 @@ Unescaped read_entity(std::string_view text) {
   if (!text.starts_with("&#") || end == std::string_view::npos) return {};
   const std::size_t first = text[2] == 'x' ? 3 : 2;
   const auto code = code_in(text.substr(first, end - first), first == 3 ? 16 : 10);
-  return code ? Unescaped{utf8_of(*code), end + 1} : Unescaped{};
+  return code ? Unescaped{encode_utf8(*code), end + 1} : Unescaped{};
 }
 
 Unescaped read_escape(std::string_view text) {

@@ -39,7 +39,7 @@ if(TARGET network_http2)
     advice.cc assert.cc result.cc)
   list(TRANSFORM codecs PREPEND ${CMAKE_SOURCE_DIR}/nodes/base/)
   plumbline_fuzzer(text SOURCES text.cc ${codecs})
-  target_link_libraries(fuzz_text PRIVATE nlohmann_json::nlohmann_json)
+  target_link_libraries(fuzz_text PRIVATE nlohmann_json::nlohmann_json Boost::headers)
   # Of the reports, only the reader of traces is compiled again.
   set(reader trace_reader.cc trace_details.cc trace_lines.cc record_text.cc)
   list(TRANSFORM reader PREPEND ${CMAKE_SOURCE_DIR}/reports/)

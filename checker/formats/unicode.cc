@@ -1,51 +1,41 @@
 #include "checker/formats/unicode.h"
 
+#include <boost/locale/utf.hpp>
+#include <cctype>
+#include <charconv>
+#include <cstdint>
+#include <iterator>
+
 namespace plumbline::checker {
+namespace {
 
-void append_utf8(std::string& out, std::uint32_t code) {
-  const auto tail = [&](int shift) { return static_cast<char>(0x80 | ((code >> shift) & 0x3f)); };
-  if (code < 0x80) {
-    out += static_cast<char>(code);
-  } else if (code < 0x800) {
-    out += static_cast<char>(0xc0 | (code >> 6));
-    out += tail(0);
-  } else if (code < 0x10000) {
-    out += static_cast<char>(0xe0 | (code >> 12));
-    out += tail(6);
-    out += tail(0);
-  } else {
-    out += static_cast<char>(0xf0 | (code >> 18));
-    out += tail(12);
-    out += tail(6);
-    out += tail(0);
-  }
-}
-
-std::uint32_t take_hex4(ByteSource& source) {
-  std::uint32_t code = 0;
-  for (int i = 0; i < 4; ++i) {
-    const int digit = hex_digit_value(source.peek());
-    if (digit < 0) {
+// The number that four hexadecimal digits stand for; a fault in `source` if they do not come.
+std::uint16_t take_hex4(ByteSource& source) {
+  char digits[4];
+  for (char& digit : digits) {
+    if (std::isxdigit(source.peek()) == 0) {
       source.fail_unexpected(source.peek(), "where four hexadecimal digits are expected after \\u");
       return 0;
     }
-    source.take();
-    code = code << 4 | static_cast<std::uint32_t>(digit);
+    digit = static_cast<char>(source.take());
   }
-  return code;
+  std::uint16_t unit = 0;
+  std::from_chars(std::begin(digits), std::end(digits), unit, 16);
+  return unit;
 }
 
+}  // namespace
+
 void take_escaped_unicode(ByteSource& source, std::string& out) {
-  std::uint32_t code = take_hex4(source);
-  if (is_first_half(code)) {
-    const bool escaped = source.take() == '\\' && source.take() == 'u';
-    const std::uint32_t second = escaped ? take_hex4(source) : 0;
-    if (!is_second_half(second)) return source.fail("an incomplete surrogate pair after \\u");
-    code = 0x10000 + ((code - 0xd800) << 10) + (second - 0xdc00);
-  } else if (is_second_half(code)) {
-    return source.fail("an incomplete surrogate pair after \\u");
-  }
-  append_utf8(out, code);
+  namespace utf = boost::locale::utf;
+  using Utf16 = utf::utf_traits<char16_t>;
+  char16_t units[2] = {take_hex4(source), 0};
+  if (Utf16::trail_length(units[0]) == 1 && source.take() == '\\' && source.take() == 'u')
+    units[1] = take_hex4(source);
+  char16_t* next = units;
+  const utf::code_point code = Utf16::decode(next, std::end(units));
+  if (!utf::is_valid_codepoint(code)) return source.fail("an incomplete surrogate pair after \\u");
+  utf::utf_traits<char>::encode(code, std::back_inserter(out));
 }
 
 void take_escape(ByteSource& source, std::string& out) {

@@ -8,9 +8,6 @@ namespace plumbline::checker {
 
 inline constexpr std::string_view kHexDigits = "0123456789abcdef";
 
-// Returns the value of a hexadecimal digit of either case, and -1 for any other character.
-int hex_digit_value(int c);
-
 // Returns two lower-case digits for each byte.
 std::string hex_of_bytes(std::string_view bytes);
 // Accepts digits of both cases. Returns nothing for any other character, and for half a byte.

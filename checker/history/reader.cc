@@ -27,14 +27,8 @@ std::string numbered(std::string_view noun, std::uint64_t number) {
 }
 
 std::optional<std::uint64_t> from_hex64(std::string_view text) {
-  if (text.size() != 16) return std::nullopt;
-  std::uint64_t value = 0;
-  for (const char c : text) {
-    const std::size_t digit = kHexDigits.find(c);
-    if (digit == std::string_view::npos) return std::nullopt;
-    value = value << 4 | digit;
-  }
-  return value;
+  if (text.size() != 16 || text.find_first_not_of(kHexDigits) != text.npos) return std::nullopt;
+  return std::stoull(std::string(text), nullptr, 16);
 }
 
 // What must be remembered of the lines read so far: the open operations and when each process was

@@ -62,8 +62,6 @@ def keep_only_the_testbed(root: Path, toolchain: Path) -> None:
         if file.name != "plumblineConfigVersion.cmake":
             file.unlink()
     shutil.copy(OWN_FILES / "plumblineConfig.cmake", package)
-    (with_backtrace,) = toolchain.glob("lib/gcc/*/*/libstdc++exp.a")
-    output_of("strip", "--strip-debug", with_backtrace, "-o", root / "lib/plumbline/libstdc++exp.a")
     shutil.copytree(toolchain / "include/nlohmann", root / "include/plumbline/nlohmann")
 
 

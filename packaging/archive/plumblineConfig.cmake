@@ -19,7 +19,7 @@ function(_plumbline_add_targets)
   # With our libstdc++, because that of the system may be too old for the modules.
   file(GLOB shared "${root}/lib/plumbline/*.so*")
   list(FILTER shared INCLUDE REGEX
-    "/lib(absl|archive|boost|dw|expat|fmt|nettle|protobuf|sqlite|stdc|utf8)[^/]*$")
+    "/lib(absl|archive|boost|dw|elf|expat|fmt|nettle|protobuf|sqlite|stdc|utf8)[^/]*$")
 
   add_library(plumbline::checker INTERFACE IMPORTED)
   target_compile_features(plumbline::checker INTERFACE cxx_std_20)

@@ -1,27 +1,20 @@
 #include "sim/stack/stack.h"
 
-#include <cxxabi.h>
 #include <dlfcn.h>
+#include <fcntl.h>
+#include <link.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <climits>
 #include <cstdlib>
+#include <map>
 
-#include "sim/stack/libbacktrace.h"
+#include "sim/symbols/local_files.h"
+#include "sim/symbols/source_lines.h"
 
 namespace plumbline::sim {
 namespace {
-
-// A frame without information is shown as such.
-void ignore_error(void* /*data*/, const char* /*message*/, int /*number*/) {}
-
-std::string function_of(const char* symbol) {
-  if (symbol == nullptr) return {};
-  const bool is_mangled = std::string_view(symbol).starts_with("_Z");
-  char* const plain = is_mangled ? abi::__cxa_demangle(symbol, nullptr, nullptr, nullptr) : nullptr;
-  std::string name = short_name(plain == nullptr ? symbol : plain);
-  std::free(plain);
-  return name;
-}
 
 bool has_any(std::string_view text, std::initializer_list<std::string_view> parts) {
   return std::ranges::any_of(parts, [&](auto part) { return text.find(part) != text.npos; });
@@ -36,24 +29,45 @@ bool is_library(const Frame& frame, std::string_view object) {
          has_any(object, {"/libc.so", "/libstdc++", "/libgcc_s", "san.so", "linux-vdso"});
 }
 
-std::vector<Frame> frames_of(std::uintptr_t address) {
-  static auto* const state = libbacktrace::create_state(nullptr, 0, ignore_error, nullptr);
+// Null if the object has no file, as the vDSO. The program is opened through /proc, because a
+// build may have replaced its file since it started.
+Dwfl_Module* module_of(const link_map& object) {
+  static Dwfl* const session = dwfl_begin(&symbols::kLocalFiles);
+  static std::map<std::pair<std::string, std::uintptr_t>, Dwfl_Module*> modules;
+  const char* const path = *object.l_name == '\0' ? "/proc/self/exe" : object.l_name;
+  Dwfl_Module*& module = modules[{path, object.l_addr}];
+  const int file = module == nullptr ? ::open(path, O_RDONLY | O_CLOEXEC) : -1;
+  if (file < 0) return module;
+  // A separate debug file is beside the real one.
+  char real_path[PATH_MAX];
+  const char* const name = ::realpath(path, real_path) == nullptr ? path : real_path;
+  dwfl_report_begin_add(session);
+  module = dwfl_report_elf(session, name, name, file, object.l_addr, /*add_p_vaddr=*/true);
+  dwfl_report_end(session, nullptr, nullptr);
+  if (module == nullptr) ::close(file);
+  return module;
+}
+
+std::vector<Frame> frames_in(Dwfl_Module* module, std::uintptr_t address) {
+  if (module == nullptr) return {Frame()};
   std::vector<Frame> frames;
-  const auto add = [](void* data, std::uintptr_t, const char* file, int line, const char* symbol) {
-    static_cast<std::vector<Frame>*>(data)->push_back(
-        {function_of(symbol), file == nullptr ? "" : file, line});
-    return 0;
-  };
-  libbacktrace::pcinfo(state, address, add, ignore_error, &frames);
+  for (const symbols::SourceCall& call : symbols::source_calls(module, address))
+    frames.push_back({short_name(call.function), call.file, call.line});
   if (frames.empty()) frames.emplace_back();
   // Unlike a table of lines, the symbol also has the class and the namespace.
-  const auto name = [](void* data, std::uintptr_t, const char* symbol, std::uintptr_t,
-                       std::uintptr_t) {
-    if (symbol != nullptr) static_cast<Frame*>(data)->function = function_of(symbol);
-  };
-  libbacktrace::syminfo(state, address, name, ignore_error, &frames.back());
+  const std::string symbol = symbols::function_at(module, address);
+  if (!symbol.empty()) frames.back().function = short_name(symbol);
+  return frames;
+}
+
+std::vector<Frame> frames_of(std::uintptr_t address) {
   Dl_info info{};
-  ::dladdr(reinterpret_cast<void*>(address), &info);  // NOLINT(performance-no-int-to-ptr)
+  link_map* loaded = nullptr;
+  // NOLINTNEXTLINE(performance-no-int-to-ptr)
+  if (::dladdr1(reinterpret_cast<void*>(address), &info, reinterpret_cast<void**>(&loaded),
+                RTLD_DL_LINKMAP) == 0)
+    return {Frame()};
+  std::vector<Frame> frames = frames_in(module_of(*loaded), address);
   const std::string_view object = info.dli_fname == nullptr ? "" : info.dli_fname;
   for (Frame& frame : frames) {
     frame.is_library = is_library(frame, object);
@@ -81,9 +95,13 @@ std::string Frame::text() const {
 }
 
 std::vector<Frame> frames_at(std::span<const std::uintptr_t> addresses) {
+  // libdw reads all symbols for each address, and a recursion or a hang repeats its addresses.
+  static std::map<std::uintptr_t, std::vector<Frame>> known;
   std::vector<Frame> frames;
   for (const std::uintptr_t address : addresses) {
-    for (Frame& frame : frames_of(address)) frames.push_back(std::move(frame));
+    std::vector<Frame>& found = known[address];
+    if (found.empty()) found = frames_of(address);
+    frames.insert(frames.end(), found.begin(), found.end());
   }
   return frames;
 }

@@ -20,7 +20,8 @@ struct Frame {
 };
 
 // The frames at addresses within instructions of this program, with inlined calls. Both lists
-// begin with the innermost frame. It allocates, so a signal handler must not call it.
+// begin with the innermost frame. It allocates, so a signal handler must not call it. libdw needs
+// more stack than a fiber has to spare.
 std::vector<Frame> frames_at(std::span<const std::uintptr_t> addresses);
 
 // A demangled name without return type, parameters, template arguments and unnamed namespaces.

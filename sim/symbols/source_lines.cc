@@ -44,25 +44,25 @@ std::string name_of(Dwarf_Die& function) {
   Dwarf_Attribute attribute;
   for (const int kind : {DW_AT_linkage_name, DW_AT_name}) {
     const char* const name = dwarf_formstring(dwarf_attr_integrate(&function, kind, &attribute));
-    if (name != nullptr) return short_name(demangled(name));
+    if (name != nullptr) return demangled(name);
   }
   return "";
 }
 
-std::string source_text(const char* path, Dwarf_Word line) {
-  if (path == nullptr || line == 0) return "";
-  return fmt::format("{}:{}", std::filesystem::path(path).filename().string(), line);
+SourceCall call_at(const char* path, Dwarf_Word line) {
+  if (path == nullptr) return {};
+  return {"", path, static_cast<int>(line)};
 }
 
-std::string source_of_call(Dwarf_Die& unit, Dwarf_Die& inlined) {
+SourceCall call_of(Dwarf_Die& unit, Dwarf_Die& inlined) {
   Dwarf_Attribute attribute;
   Dwarf_Word file = 0;
   Dwarf_Word line = 0;
   Dwarf_Files* files = nullptr;
   dwarf_formudata(dwarf_attr(&inlined, DW_AT_call_file, &attribute), &file);
   dwarf_formudata(dwarf_attr(&inlined, DW_AT_call_line, &attribute), &line);
-  if (dwarf_getsrcfiles(&unit, &files, nullptr) != 0) return "";
-  return source_text(dwarf_filesrc(files, file, nullptr, nullptr), line);
+  if (dwarf_getsrcfiles(&unit, &files, nullptr) != 0) return {};
+  return call_at(dwarf_filesrc(files, file, nullptr, nullptr), line);
 }
 
 std::string_view bytes_of(Elf_Scn* section) {
@@ -133,23 +133,42 @@ std::string short_name(std::string_view function) {
   return name.starts_with("::") ? name.substr(2) : name;
 }
 
-std::vector<frames::Frame> source_frames(Dwfl_Module* module, Dwarf_Addr address) {
+std::string function_at(Dwfl_Module* module, Dwarf_Addr address) {
+  GElf_Off within = 0;
+  GElf_Sym symbol{};
+  const char* const name =
+      dwfl_module_addrinfo(module, address, &within, &symbol, nullptr, nullptr, nullptr);
+  return name != nullptr && within < symbol.st_size ? demangled(name) : "";
+}
+
+std::vector<SourceCall> source_calls(Dwfl_Module* module, Dwarf_Addr address) {
   Dwarf_Addr bias = 0;
   Dwarf_Die* const unit = unit_at(module, address, bias);
-  if (unit == nullptr) return frames_of_go(module, address);
+  if (unit == nullptr) return {};
   Dwarf_Line* const line = dwarf_getsrc_die(unit, address - bias);
   int number = 0;
   dwarf_lineno(line, &number);
-  std::string source = source_text(dwarf_linesrc(line, nullptr, nullptr), number);
+  SourceCall call = call_at(dwarf_linesrc(line, nullptr, nullptr), number);
   std::vector<Dwarf_Die> functions;
   find_functions(*unit, address - bias, functions);
-  if (functions.empty()) return {{"", source}};
-  std::vector<frames::Frame> found;
+  if (functions.empty()) return {call};
+  std::vector<SourceCall> calls;
   for (auto function = functions.rbegin(); function != functions.rend(); ++function) {
-    found.push_back({name_of(*function), source});
-    source = source_of_call(*unit, *function);
+    call.function = name_of(*function);
+    calls.push_back(call);
+    call = call_of(*unit, *function);
   }
-  return found;
+  return calls;
+}
+
+std::vector<frames::Frame> source_frames(Dwfl_Module* module, Dwarf_Addr address) {
+  std::vector<frames::Frame> found;
+  for (const SourceCall& call : source_calls(module, address)) {
+    const std::string file = std::filesystem::path(call.file).filename();
+    found.push_back(
+        {short_name(call.function), call.line == 0 ? "" : fmt::format("{}:{}", file, call.line)});
+  }
+  return found.empty() ? frames_of_go(module, address) : found;
 }
 
 }  // namespace plumbline::symbols

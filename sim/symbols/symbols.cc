@@ -37,14 +37,6 @@ bool is_own(const Place& place) {
          !frames::is_library_function(short_name(place.function));
 }
 
-std::string function_at(Dwfl_Module* module, std::uint64_t address) {
-  GElf_Off within = 0;
-  GElf_Sym symbol{};
-  const char* const name =
-      dwfl_module_addrinfo(module, address, &within, &symbol, nullptr, nullptr, nullptr);
-  return name != nullptr && within < symbol.st_size ? demangled(name) : "";
-}
-
 int add_resumption(Dwfl_Frame* frame, void* found) {
   auto& stack = *static_cast<std::vector<Resumption>*>(found);
   Dwarf_Addr address = 0;

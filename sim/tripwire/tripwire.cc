@@ -25,6 +25,7 @@
 #include <sys/sysinfo.h>
 #include <sys/time.h>
 #include <time.h>
+#include <ucontext.h>
 #include <unistd.h>
 
 #include <optional>
@@ -42,21 +43,34 @@ namespace served = plumbline::sim::served;
 namespace {
 
 constexpr int kFramesMax = 64;
+constexpr std::size_t kPrinterStackBytes = 4 << 20;
 
 void print(const char* text) {
   const ssize_t ignored = ::write(STDERR_FILENO, text, ::strlen(text));
   static_cast<void>(ignored);
 }
 
+// frames_at() needs more stack than a fiber has to spare, so it runs on one of its own. A thread
+// could wait for ever for a lock of the dynamic linker that the caller holds.
 void print_stack() {
+  static std::vector<std::uintptr_t> calls;
   void* returns[kFramesMax];
-  std::vector<std::uintptr_t> calls;
   for (void* address : std::span(returns, ::backtrace(returns, kFramesMax))) {
     calls.push_back(reinterpret_cast<std::uintptr_t>(address) - 1);
   }
-  for (const plumbline::sim::Frame& frame : plumbline::sim::frames_at(calls)) {
-    if (!frame.is_library) print(("  " + frame.text() + "\n").c_str());
-  }
+  void (*const print_calls)() = [] {
+    for (const plumbline::sim::Frame& frame : plumbline::sim::frames_at(calls)) {
+      if (!frame.is_library) print(("  " + frame.text() + "\n").c_str());
+    }
+  };
+  std::vector<char> stack(kPrinterStackBytes);
+  ucontext_t caller{};
+  ucontext_t printer{};
+  ::getcontext(&printer);
+  printer.uc_link = &caller;
+  printer.uc_stack = {.ss_sp = stack.data(), .ss_size = stack.size()};
+  ::makecontext(&printer, print_calls, 0);
+  ::swapcontext(&caller, &printer);
 }
 
 [[noreturn]] void tripped(const char* function, const char* advice) {

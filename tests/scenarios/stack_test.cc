@@ -17,5 +17,20 @@ TEST(StackTest, ShortNamesKeepOnlyTheScopeAndTheFunction) {
   EXPECT_EQ(short_name("main"), "main");
 }
 
+[[gnu::noinline]] std::uintptr_t address_of_call() {
+  return reinterpret_cast<std::uintptr_t>(__builtin_return_address(0)) - 1;
+}
+
+TEST(StackTest, AddressesOfThisProcessAreNamed) {
+  const std::vector<Frame> own = frames_at(std::vector{address_of_call()});
+  ASSERT_FALSE(own.empty());
+  EXPECT_EQ(own.back().function,
+            "plumbline::sim::StackTest_AddressesOfThisProcessAreNamed_Test::TestBody");
+  EXPECT_FALSE(own.back().is_library);
+  const std::vector<Frame> wild = frames_at(std::vector<std::uintptr_t>{8});
+  ASSERT_EQ(wild.size(), 1U);
+  EXPECT_EQ(wild[0].text(), "?");
+}
+
 }  // namespace
 }  // namespace plumbline::sim

@@ -2,11 +2,11 @@
 
 #include <deque>
 #include <filesystem>
-#include <iterator>
 #include <utility>
 
 #include "nodes/base/for_terminal.h"
 #include "real/inputs/secrets.h"
+#include "real/inputs/whole_file.h"
 
 namespace plumbline::harness {
 namespace {
@@ -37,8 +37,7 @@ void LogTail::mask_logs() const {
   std::error_code failed;
   for (const auto& entry : std::filesystem::directory_iterator(folder_, failed)) {
     if (!entry.is_regular_file(failed) || entry.path().extension() == ".tsv") continue;
-    std::ifstream log(entry.path(), std::ios::binary);
-    const std::string text(std::istreambuf_iterator<char>(log), {});
+    const std::string text = real::bytes_of_file(entry.path());
     if (const std::string shown = real::masked(text); shown != text)
       std::ofstream(entry.path(), std::ios::binary) << shown;
   }

@@ -17,6 +17,7 @@
 #include <system_error>
 
 #include "nodes/base/json/json.h"
+#include "real/descriptors/exec_words.h"
 #include "real/images/file_tree.h"
 
 namespace plumbline::images {
@@ -166,9 +167,7 @@ void apply_verified(FileTree& tree, const fs::path& file, const std::string& nam
 
 // Returns false if the program is not installed, or fails.
 bool run_to_file(std::vector<std::string> words, const fs::path& output) {
-  std::vector<char*> pointers;
-  for (std::string& word : words) pointers.push_back(word.data());
-  pointers.push_back(nullptr);
+  const std::vector<char*> pointers = real::pointers_to(words);
   posix_spawn_file_actions_t actions{};
   ::posix_spawn_file_actions_init(&actions);
   for (const int stream : {STDIN_FILENO, STDERR_FILENO})

@@ -12,6 +12,7 @@
 #include "nodes/base/hex.h"
 #include "real/inputs/folder_view.h"
 #include "real/inputs/secrets.h"
+#include "real/inputs/whole_file.h"
 
 namespace plumbline::real {
 namespace {
@@ -31,8 +32,7 @@ std::uint64_t hash_content(const std::string& path) {
 
 // A file such as .env has the secrets too, and its hash would let a reader try passwords.
 std::uint64_t hash_masked_content(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  return hash_bytes(masked(std::string(std::istreambuf_iterator<char>(file), {})));
+  return hash_bytes(masked(bytes_of_file(path)));
 }
 
 // Returns 0 unless the file is searched for secrets. Runtimes have many files, and no secret.

@@ -1,29 +1,28 @@
 #include "scenarios/compose/secrets.h"
 
 #include <cstdint>
-#include <fstream>
-#include <iterator>
 #include <system_error>
 #include <utility>
 
 #include "real/inputs/harmless.h"
 #include "real/inputs/variables.h"
+#include "real/inputs/whole_file.h"
 
 namespace plumbline::compose {
 namespace {
 
-// Empty for a folder, and for a file that is too large to be a password or a key.
-std::string small_file_at(const std::filesystem::path& path) {
+// Empty for a folder, and for a file that is too large to be a password or a key. A key may be
+// binary, so the file is not decoded.
+std::string secret_in(const std::filesystem::path& path) {
   constexpr std::uintmax_t kSecretBytesMax = 1 << 20;
   if (std::error_code error; file_size(path, error) > kSecretBytesMax) return {};
-  std::ifstream file(path, std::ios::binary);
-  std::string bytes(std::istreambuf_iterator<char>(file), {});
+  const std::string bytes = real::bytes_of_file(path);
   return bytes.starts_with("\xef\xbb\xbf") ? bytes.substr(3) : bytes;
 }
 
 // A file of JSON is resolved, so it does not show which values its author has written.
 real::OwnFiles own_files_of(const std::filesystem::path& compose_file) {
-  const std::string text = small_file_at(compose_file);
+  const std::string text = real::text_of_small_file(compose_file);
   return {
       .text = is_project(text) ? "" : text, .commands = text, .folder = compose_file.parent_path()};
 }
@@ -32,7 +31,7 @@ real::OwnFiles own_files_of(const std::filesystem::path& compose_file) {
 
 std::vector<std::string> secrets_beside(const std::filesystem::path& compose_file) {
   return real::secrets_among(
-      real::parse_env_file(small_file_at(compose_file.parent_path() / ".env")),
+      real::parse_env_file(real::text_of_small_file(compose_file.parent_path() / ".env")),
       own_files_of(compose_file));
 }
 
@@ -54,7 +53,7 @@ std::vector<std::string> secrets_of_services(const std::filesystem::path& compos
   for (const Entry& entry : entries) {
     for (const std::string& one : entry.secret_files) {
       const std::string name = real::name_of_variable(one);
-      secrets.push_back(name + "=" + small_file_at(own.folder / one.substr(name.size() + 1)));
+      secrets.push_back(name + "=" + secret_in(own.folder / one.substr(name.size() + 1)));
     }
   }
   return secrets;

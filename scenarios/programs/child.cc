@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "real/descriptors/close_from.h"
+#include "real/descriptors/exec_words.h"
 #include "real/inputs/folder_view.h"
 #include "real/inputs/mounts.h"
 #include "real/inputs/secrets.h"
@@ -33,13 +34,6 @@ constexpr int kDescriptorOfRecords = 200;  // far from those that a script may u
 constexpr std::size_t kLogBytesMax = 1 << 20;
 constexpr std::size_t kLineBytesMax = 32 << 20;
 constexpr std::size_t kStepMessagesMax = 20'000;
-
-std::vector<char*> pointers_to(std::vector<std::string>& words) {
-  std::vector<char*> pointers;
-  for (std::string& word : words) pointers.push_back(word.data());
-  pointers.push_back(nullptr);
-  return pointers;
-}
 
 // In the new process. Seeds ignore signals and limit their memory, which a program must not
 // inherit.
@@ -67,14 +61,14 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
       if (!own.starts_with(kNodeVariablePrefix)) variables.push_back(own);
     }
   }
-  std::vector<char*> environment = pointers_to(variables);
+  std::vector<char*> environment = real::pointers_to(variables);
   environ = environment.data();  // for its PATH
   const real::FolderView view = real::view_of(program.folder, program.shown_as);
   const std::string& folder = view.moves() ? program.shown_as : program.folder;
   // The supervisor refuses the changes of the other nodes.
   if ((!view.moves() || real::enter_view(view)) &&
       (!program.lockstep || real::make_files_read_only(records)) && ::chdir(folder.c_str()) == 0)
-    ::execvp(words[0].c_str(), pointers_to(words).data());
+    ::execvp(words[0].c_str(), real::pointers_to(words).data());
   const std::string reason = std::strerror(errno);
   const Json stopped = {{"stopped", "cannot-start"}, {"text", words[0] + ": " + reason}};
   ::dprintf(STDOUT_FILENO, "%s\n", text_of(stopped).c_str());

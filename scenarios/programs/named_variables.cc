@@ -2,14 +2,13 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <functional>
-#include <sstream>
 #include <utility>
 
 #include "nodes/base/typed_text.h"
 #include "real/inputs/harmless.h"
 #include "real/inputs/variables.h"
+#include "real/inputs/whole_file.h"
 
 namespace plumbline::programs {
 namespace {
@@ -27,7 +26,8 @@ void move_named(const std::filesystem::path& file, std::vector<std::string>& fro
                 std::vector<std::string>& to) {
   std::error_code error;
   if (from.empty() || file_size(file, error) > kSearchedBytesMax) return;
-  std::string text = (std::ostringstream() << std::ifstream(file, std::ios::binary).rdbuf()).str();
+  std::string text = real::bytes_of_file(file);
+  // A program in WebAssembly, for example, begins with a zero and is searched as it is.
   if (Result<std::string> decoded = decode_typed_text(text)) text = std::move(*decoded);
   const bool is_compiled = text.find('\0') != std::string::npos;
   const std::set<std::string> words = real::words_in(is_compiled ? "" : text, "_");

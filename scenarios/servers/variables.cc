@@ -3,15 +3,13 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <set>
 
-#include "nodes/base/typed_text.h"
 #include "real/harness/node_process.h"
 #include "real/harness/server/server_file.h"
 #include "real/inputs/harmless.h"
 #include "real/inputs/variables.h"
+#include "real/inputs/whole_file.h"
 #include "scenarios/compose/config.h"
 #include "scenarios/compose/project.h"
 #include "scenarios/programs/settle.h"
@@ -29,12 +27,8 @@ using real::words_in;
 
 // Empty for a compiled program, whose libraries name many variables.
 std::string source_in(const fs::path& path) {
-  std::error_code missing;
-  if (fs::file_size(path, missing) > 1 << 20) return {};
-  std::ifstream file(path, std::ios::binary);
-  const Result<std::string> text =
-      decode_typed_text(std::string(std::istreambuf_iterator<char>(file), {}));
-  return !text || text->starts_with("\177ELF") ? "" : *text;
+  const std::string text = real::text_of_small_file(path);
+  return text.starts_with("\177ELF") ? "" : text;
 }
 
 std::string text_with_named_files(const fs::path& script) {

@@ -15,6 +15,7 @@
 
 #include "nodes/base/hash.h"
 #include "real/inputs/mounts.h"
+#include "real/inputs/whole_file.h"
 
 #ifdef PLUMBLINE_TRACING
 #include <asm/prctl.h>
@@ -103,13 +104,6 @@ bool can_fix_addresses() { return false; }
 bool can_set_breakpoints() { return false; }
 #endif
 
-// Empty if the file is absent, as on a kernel without that setting.
-std::string read_setting(const std::string& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  return text.str();
-}
-
 // Of the first processor.
 std::string line_of_cpuinfo(const std::string& name) {
   std::ifstream file("/proc/cpuinfo");
@@ -144,7 +138,7 @@ real::Inputs find_facts() {
 }
 
 bool is_old_kernel(const std::string& proc) {
-  std::istringstream release(read_setting(proc + "/sys/kernel/osrelease"));
+  std::istringstream release(real::bytes_of_file(proc + "/sys/kernel/osrelease"));
   std::pair<int, int> version;
   char dot = 0;
   return release >> version.first >> dot >> version.second && version < std::pair(5, 12);
@@ -153,11 +147,11 @@ bool is_old_kernel(const std::string& proc) {
 // A process cannot read the rules of its filter or its profile, so each one counts as an obstacle.
 std::vector<std::string> missing_options(const std::string& proc) {
   std::vector<std::string> options;
-  if (read_setting(proc + "/self/status").find("\nSeccomp:\t2") != std::string::npos)
+  if (real::bytes_of_file(proc + "/self/status").find("\nSeccomp:\t2") != std::string::npos)
     options.emplace_back("--security-opt seccomp=unconfined");
   // Docker's profile allows a user namespace, and forbids mount. Ubuntu's sysctl applies the
   // profile unprivileged_userns to a process that has created a namespace.
-  const std::string profile = read_setting(proc + "/self/attr/apparmor/current");
+  const std::string profile = real::bytes_of_file(proc + "/self/attr/apparmor/current");
   if (profile.find("(enforce)") != std::string::npos && !profile.starts_with("unprivileged_userns"))
     options.emplace_back("--security-opt apparmor=unconfined");
   return options;
@@ -177,7 +171,7 @@ std::vector<std::string> missing_sysctls(const std::string& proc) {
   for (const auto& [name, forbids, allows] : kSettings) {
     std::string path = name;
     std::ranges::replace(path, '.', '/');
-    if (read_setting(fmt::format("{}/sys/{}", proc, path)) == fmt::format("{}\n", forbids))
+    if (real::bytes_of_file(fmt::format("{}/sys/{}", proc, path)) == fmt::format("{}\n", forbids))
       values.push_back(fmt::format("{}={}", name, allows));
   }
   return values;

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <optional>
 #include <set>
 
@@ -15,6 +14,7 @@
 #include "real/harness/server/client_protocol.h"
 #include "real/inputs/harmless.h"
 #include "real/inputs/secrets.h"
+#include "real/inputs/whole_file.h"
 #include "scenarios/assertions/record.h"
 
 namespace plumbline::harness {
@@ -92,13 +92,8 @@ namespace {
 constexpr const char* kRuinedLine =
     "this history is ruined on purpose, to see that check() can fail\n";
 
-std::string content_of(const std::filesystem::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
 bool has_text(const std::filesystem::path& path) {
-  return content_of(path).find_first_not_of(" \t\r\n") != std::string::npos;
+  return real::bytes_of_file(path).find_first_not_of(" \t\r\n") != std::string::npos;
 }
 
 // Runs the check on a line that is no JSON, followed by `lines`. Its files are in `folder`/trial
@@ -157,7 +152,8 @@ std::string odd_answers_to(checker::Operation call, std::size_t index) {
 Status try_own_check(const std::string& folder, const ServerFile& file, const RunOwnCheck& run) {
   const CheckTrial trial(folder, "", run);
   if (!trial.end()) return trial.end().error();
-  const bool has_begun = content_of(trial.file("unread")) != kRuinedLine || trial.has_finding();
+  const bool has_begun =
+      real::bytes_of_file(trial.file("unread")) != kRuinedLine || trial.has_finding();
   if (has_begun || (trial.end()->process.code == 0 && !has_text(trial.file("check.log"))))
     return {};
   return Error{Errc::kInvalid,
@@ -182,7 +178,8 @@ bool can_own_check_fail(const checker::History& history, const std::string& fold
   const CheckTrial trial(folder, lines, run);
   // A pipe hides the status of a program that rejects its input, but not its complaint.
   return trial.end() && (trial.end()->process.code != 0 || trial.has_finding() ||
-                         content_of(trial.file("check.log")) != content_of(folder + "/check.log"));
+                         real::bytes_of_file(trial.file("check.log")) !=
+                             real::bytes_of_file(folder + "/check.log"));
 }
 
 }  // namespace plumbline::harness

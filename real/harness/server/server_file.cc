@@ -4,7 +4,6 @@
 #include <array>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <sstream>
 #include <string_view>
@@ -16,6 +15,7 @@
 #include "real/harness/launch_command.h"
 #include "real/harness/server/own_workload.h"
 #include "real/inputs/variables.h"
+#include "real/inputs/whole_file.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/system/system.h"
 #include "scenarios/workload/timetable.h"
@@ -87,8 +87,7 @@ Result<std::string> run_on_machine(const std::string& commands) {
   std::string folder = "/tmp/plumbline-XXXXXX";
   if (::mkdtemp(folder.data()) == nullptr) return system_failure("cannot create " + folder);
   const Status done = run_offline("TMPDIR=" + folder + "; exec >$TMPDIR/output; " + commands);
-  std::ifstream file(folder + "/output");
-  std::string output(std::istreambuf_iterator<char>(file), {});
+  std::string output = real::bytes_of_file(folder + "/output");
   std::error_code ignored;
   std::filesystem::remove_all(folder, ignored);
   if (!done) return done.error();

@@ -9,12 +9,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
 #include <iterator>
 #include <map>
 #include <set>
 
 #include "real/images/file_table.h"
+#include "real/inputs/whole_file.h"
 #include "sim/supervisor/traced/core_memory.h"
 #include "sim/supervisor/traced/host.h"
 
@@ -28,8 +28,7 @@ constexpr int kSignalsWithCore[] = {SIGQUIT, SIGILL,  SIGTRAP, SIGABRT, SIGBUS,
 constexpr const char* kCopiesSuffix = ".files";
 
 std::string read_in_proc_of(pid_t thread, const char* name) {
-  std::ifstream file(fmt::format("/proc/{}/{}", thread, name));
-  return {std::istreambuf_iterator<char>(file), {}};
+  return real::bytes_of_file(fmt::format("/proc/{}/{}", thread, name));
 }
 
 std::string command_line_of(pid_t thread) {

@@ -17,6 +17,7 @@
 
 #include "nodes/base/assert.h"
 #include "real/descriptors/close_from.h"
+#include "real/descriptors/exec_words.h"
 #include "sim/supervisor/fixed_machine.h"
 #include "sim/supervisor/lines.h"
 
@@ -25,13 +26,6 @@ namespace {
 
 // Any other exit status of the child before its exec is the errno of that exec.
 constexpr int kFilterFailed = 255;
-
-std::vector<char*> pointers_to(const std::vector<std::string>& words) {
-  std::vector<char*> pointers;
-  for (const std::string& word : words) pointers.push_back(const_cast<char*>(word.c_str()));
-  pointers.push_back(nullptr);
-  return pointers;
-}
 
 // Resets what the program would otherwise inherit from the shell that started the simulator.
 [[noreturn]] void become_program(const Invocation& invocation, const std::array<int, 3>& streams,
@@ -49,8 +43,8 @@ std::vector<char*> pointers_to(const std::vector<std::string>& words) {
     set_soft_limit(0, resource, fixed_limits()[resource].rlim_cur);
   set_soft_limit(0, RLIMIT_CORE, 0);
   ::umask(022);
-  std::vector<char*> variables = pointers_to(invocation.environment);
-  const std::vector<char*> words = pointers_to(invocation.words);
+  std::vector<char*> variables = real::pointers_to(invocation.environment);
+  const std::vector<char*> words = real::pointers_to(invocation.words);
   environ = variables.data();  // for its PATH
   // An allocator may read the clock, so nothing allocates after rdtsc is turned off.
   if (!install_filter(passing) || ::prctl(PR_SET_TSC, PR_TSC_SIGSEGV) != 0) ::_exit(kFilterFailed);

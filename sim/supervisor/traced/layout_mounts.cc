@@ -11,12 +11,12 @@
 #include <fstream>
 #include <map>
 #include <set>
-#include <sstream>
 #include <string_view>
 #include <utility>
 
 #include "nodes/base/percent.h"
 #include "real/inputs/folder_view.h"
+#include "real/inputs/whole_file.h"
 #include "sim/supervisor/traced/disk_mounts.h"
 #include "sim/supervisor/traced/namespaces.h"
 #include "sim/supervisor/traced/real_file.h"
@@ -36,9 +36,8 @@ Descriptor open_path(const std::string& path) {
 const images::FileTable& table_of_image(const std::string& image) {
   static std::map<std::string, images::FileTable> tables;
   if (tables.contains(image)) return tables.at(image);
-  std::ostringstream bytes;
-  bytes << std::ifstream(image + images::kTableName).rdbuf();
-  std::optional<images::FileTable> table = images::decode_table(bytes.str());
+  const std::string bytes = real::bytes_of_file(image + images::kTableName);
+  std::optional<images::FileTable> table = images::decode_table(bytes);
   if (!table) {
     throw Stopped{"cannot-start", "cannot read the unpacked image " + image +
                                       "; remove that folder, and keep XDG_CACHE_HOME out of /run"};

@@ -1,13 +1,16 @@
 #include "real/inputs/inputs.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
+#include <fstream>
 #include <string>
 #include <vector>
 
 #include "real/inputs/folder_view.h"
 #include "real/inputs/harmless.h"
 #include "real/inputs/secrets.h"
+#include "real/inputs/whole_file.h"
 
 namespace plumbline::real {
 namespace {
@@ -19,6 +22,19 @@ TEST(FolderView, OnlyWholePathsOfTheFolderMove) {
   EXPECT_EQ(view.real_path("/ci/apple"), "/ci/apple");
   EXPECT_EQ(view.with_real_paths("PATH=/ci/app/bin:/ci/app2:/old/ci/app:/ci/app"),
             "PATH=/new/ci/app/bin:/ci/app2:/old/ci/app:/new/ci/app");
+}
+
+TEST(WholeFile, TextIsDecodedAndBytesAreNot) {
+  const std::string path = testing::TempDir() + "whole-file-" + std::to_string(::getpid());
+  const std::string utf16("\xff\xfez\0\r\0\n\0", 8);
+  std::ofstream(path) << utf16;
+  EXPECT_EQ(bytes_of_file(path), utf16);
+  EXPECT_EQ(text_of_small_file(path), "z\n");
+  std::filesystem::remove(path);
+  for (const std::string& unreadable : {path, testing::TempDir()}) {
+    EXPECT_EQ(bytes_of_file(unreadable), "");
+    EXPECT_EQ(text_of_small_file(unreadable), "");
+  }
 }
 
 TEST(Inputs, PathsInTheFolderGetRelativeNames) {

@@ -144,15 +144,15 @@ void Net::send(Machine& from, NodeId to, MessageLabel label, Bytes payload) {
   Hold* const hold =
       engine_.interception.hold_message(from, to, name.empty() ? label.kind : name.c_str());
   const bool travels = hold == nullptr || hold->part == Hold::Part::kCopy;
-  const auto copies = static_cast<std::uint32_t>(travels ? fate.deliveries.size() : 0);
+  const auto copies = static_cast<std::uint32_t>(travels ? fate.copies : 0);
   const std::uint32_t stored = store(from, receiver->index, label, std::move(payload), copies);
   if (hold != nullptr) keep_for_later(from, *receiver, stored, *hold);
   if (!travels) return;
-  for (const Duration& delay : fate.deliveries) {
+  for (const Duration& delay : fate.deliveries()) {
     way.last_arrival = std::max(way.last_arrival, engine_.now + delay);
     std::uint32_t ticket = 0;
     if (TraceDetails* details = engine_.trace.details()) {
-      const Duration& first = *std::min_element(fate.deliveries.begin(), fate.deliveries.end());
+      const Duration& first = *std::ranges::min_element(fate.deliveries());
       ticket = details->mishaps.note_departure({from.id, to, way.settings, way.state, engine_.now,
                                                 delay, /*is_chunk=*/false, &delay != &first});
     }

@@ -44,11 +44,11 @@ Fate decide(const LinkSettings& settings, const LinkState& state, const MessageI
   const std::uint64_t loss = sum_ppm(settings.loss_ppm, state.loss_ppm);
   if (random.chance(key.of("net.loss"), loss)) return fate;
   const std::uint64_t rank = random.below(key.of("net.delay"), kRanks);
-  fate.deliveries.push_back(delay_at(settings, state, rank));
+  fate.delays[fate.copies++] = delay_at(settings, state, rank);
   const std::uint64_t duplicate = sum_ppm(settings.duplicate_ppm, state.duplicate_ppm);
   if (random.chance(key.of("net.duplicate"), duplicate)) {
     const std::uint64_t again = random.below(key.of("net.delay_again"), kRanks);
-    fate.deliveries.push_back(delay_at(settings, state, again));
+    fate.delays[fate.copies++] = delay_at(settings, state, again);
   }
   return fate;
 }

@@ -1,9 +1,11 @@
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
+#include <span>
 
 #include "nodes/base/ids.h"
-#include "nodes/base/inline_vector.h"
 #include "nodes/base/keyed_random.h"
 #include "nodes/base/time.h"
 
@@ -49,10 +51,13 @@ struct MessageIdentity {
   Key key(std::string_view purpose) const;
 };
 
-// A message's fate: lost when `deliveries` is empty, else the delay of each copy.
+// A message's fate: the delay of each copy. A lost message has no copy.
 struct Fate {
-  InlineVector<Duration, 2> deliveries;
-  bool lost() const { return deliveries.empty(); }
+  std::array<Duration, 2> delays = {};
+  std::size_t copies = 0;
+
+  std::span<const Duration> deliveries() const { return {delays.data(), copies}; }
+  bool lost() const { return copies == 0; }
 };
 
 // A delay's rank is its place in the link's distribution, 0 the fastest. Decisions are drawn as

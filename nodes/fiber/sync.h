@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "nodes/base/inline_vector.h"
 #include "nodes/base/ledger_marks.h"
 #include "nodes/fiber/fiber.h"
 
@@ -19,9 +18,10 @@ class Event {
  public:
   void set() {
     set_ = true;
-    if (waiting_.empty()) return;
-    const Wakers woken = std::exchange(waiting_, {});
-    for (const Waker& waker : woken) waker.wake();
+    if (latest_.scheduler == nullptr) return;
+    const Waker latest = std::exchange(latest_, {});
+    for (const Waker& waker : std::exchange(earlier_, {})) waker.wake();
+    latest.wake();
   }
   void clear() { set_ = false; }
   // Suspends until set.
@@ -49,21 +49,21 @@ class Event {
   }
 
  private:
-  using Wakers = InlineVector<Waker, 1>;
-
   // A task that something else has woken leaves its waker here.
   void add(const Waker& waker) {
-    if (waiting_.size() == waiting_.capacity()) {
-      const auto is_late = [](const Waker& one) { return !one.is_pending(); };
-      waiting_.truncate(std::remove_if(waiting_.begin(), waiting_.end(), is_late) -
-                        waiting_.begin());
-      waiting_.reserve(2 * waiting_.size());
+    const Waker before = std::exchange(latest_, waker);
+    if (!before.is_pending()) return;
+    if (earlier_.size() == earlier_.capacity()) {
+      std::erase_if(earlier_, [](const Waker& one) { return !one.is_pending(); });
+      earlier_.reserve(2 * earlier_.size());
     }
-    waiting_.push_back(waker);
+    earlier_.push_back(before);
   }
 
   bool set_ = false;
-  Wakers waiting_;
+  // Most events have one waiter, which needs no allocation.
+  Waker latest_;
+  std::vector<Waker> earlier_;
 };
 
 // The timer of a task that rests.

@@ -48,8 +48,8 @@ TEST(LinkModel, ChancesAreAsOftenAsTheySay) {
   for (std::uint64_t i = 0; i < kMessages; ++i) {
     const Fate fate = decide(settings, state, message(i), random);
     if (fate.lost()) ++lost;
-    if (fate.deliveries.size() == 2) ++twice;
-    if (!fate.lost() && fate.deliveries[0] > settings.delay_max) ++tails;
+    if (fate.copies == 2) ++twice;
+    if (!fate.lost() && fate.delays[0] > settings.delay_max) ++tails;
   }
   // Five standard deviations of a binomial distribution around the mean.
   EXPECT_NEAR(lost, 10'000, 475);
@@ -73,8 +73,8 @@ TEST(LinkModel, OverridesReplaceOneDecision) {
   EXPECT_FALSE(decide({}, {}, message(0), random).lost());
   EXPECT_TRUE(decide({}, {}, message(1), random).lost());
   const Fate fate = decide({}, {}, message(2), random);
-  ASSERT_EQ(fate.deliveries.size(), 2U);
-  EXPECT_EQ(fate.deliveries[0], LinkSettings{}.delay_min);
+  ASSERT_EQ(fate.copies, 2U);
+  EXPECT_EQ(fate.delays[0], LinkSettings{}.delay_min);
   EXPECT_TRUE(random.unused_overrides().empty());
 }
 

@@ -174,10 +174,10 @@ TEST(InlineVector, TakesACopyOfItsOwnElementWhenItIsFull) {
 
 TEST(InlineVectorDeathTest, WhatIsNotThereCannotBeRead) {
   Vector vector{"a"};
-  EXPECT_DEATH(static_cast<void>(vector[1]), "i < size_");
+  EXPECT_DEATH(static_cast<void>(vector[1]), "i < size");
   vector.clear();
-  EXPECT_DEATH(static_cast<void>(vector.back()), "i < size_");
-  EXPECT_DEATH(vector.pop_back(), "count <= size_");
+  EXPECT_DEATH(static_cast<void>(vector.back()), "i < size");
+  EXPECT_DEATH(vector.pop_back(), "count <= size");
 }
 
 }  // namespace

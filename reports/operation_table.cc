@@ -69,11 +69,6 @@ std::string operation_counts(const checker::History& history) {
                      with_commas(counts[0]), with_commas(counts[1]), with_commas(counts[2]));
 }
 
-std::string witness_table(const checker::History& history,
-                          const std::vector<std::uint64_t>& witness) {
-  return finding_table(history, {.verdict = checker::Verdict::kInvalid, .witness = witness});
-}
-
 std::string finding_table(const checker::History& history, const checker::Report& finding) {
   const std::vector<std::uint64_t>& witness = finding.witness;
   const checker::Contrast contrast(history, witness);

@@ -29,8 +29,6 @@ std::string operation_counts(const checker::History& history);
 // The witness of a finding, as a table and as a figure with its heading. Only finding_table() can
 // call it a proof, if the report is one. REQUIRES: every index is in the history.
 std::string finding_table(const checker::History& history, const checker::Report& finding);
-std::string witness_table(const checker::History& history,
-                          const std::vector<std::uint64_t>& witness);
 std::string witness_drawn(const checker::History& history,
                           const std::vector<std::uint64_t>& witness,
                           std::optional<std::uint64_t> broken = std::nullopt);

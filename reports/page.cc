@@ -163,7 +163,6 @@ std::string copied_box(std::string_view html) {
 
 }  // namespace
 
-std::string_view page_script() { return kScript; }
 std::string_view page_style() { return kStyle; }
 
 std::string whole_page(std::string_view title, std::string_view body_html) {

@@ -19,8 +19,7 @@ std::string whole_page(std::string_view title, std::string_view body_html);
 // The same, with additions to the style sheet and to the script.
 std::string whole_page(std::string_view title, std::string_view body_html,
                        std::string_view more_style, std::string_view more_script);
-// The one inline script of every report, whose hash the policy names.
-std::string_view page_script();
+// The inline style of every report.
 std::string_view page_style();
 
 // Icon, word and, as an addition, colour.

@@ -366,8 +366,6 @@ std::string SuiteSummary::describe_excuses() const {
   return "Expected errors: " + sum_of(excuses) + ". Checks skipped: " + sum_of(skipped) + ".";
 }
 
-bool SuiteSummary::lacks_probes() const { return !lacking_probes().empty(); }
-
 std::vector<std::string> SuiteSummary::lacking_probes() const {
   std::vector<std::string> names = probes_never_reached();
   std::erase_if(names, [this](const std::string& name) {

@@ -183,10 +183,9 @@ struct SuiteSummary {
   double virtual_hours() const { return static_cast<double>(virtual_ms) / 3'600'000.0; }
   double seeds_per_cpu_second() const;  // 0 when no processor time is known.
   std::vector<std::string> probes_never_reached() const;
-  // Enough seeds ran to reach every required probe, and one was not.
-  bool lacks_probes() const;
   // A sentence with the sums of `excuses` and `skipped`. Empty if there are none.
   std::string describe_excuses() const;
+  // The required probes that were not reached, although enough seeds ran.
   std::vector<std::string> lacking_probes() const;
   std::uint64_t failures() const;  // Seeds for which is_failure() holds.
   // Empty unless the failure is accepted.

@@ -27,14 +27,6 @@ std::string_view ansi_of(SeedVerdict verdict) {
   return "";
 }
 
-std::string named(std::string_view name, const std::string& value) {
-  return value.empty() ? std::string() : fmt::format("  {}={}", name, plain(value));
-}
-
-std::string indented(std::string_view label, const std::string& value) {
-  return value.empty() ? std::string() : fmt::format("  {}{}\n", label, plain(value));
-}
-
 std::string clock_text(std::uint64_t seconds) {
   if (seconds < 3600) return fmt::format("{}:{:02}", seconds / 60, seconds % 60);
   return fmt::format("{}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60);
@@ -45,18 +37,6 @@ std::string clock_text(std::uint64_t seconds) {
 std::string coloured(std::string_view text, SeedVerdict verdict, bool colour) {
   if (!colour) return std::string(text);
   return fmt::format("{}{}\x1b[0m", ansi_of(verdict), text);
-}
-
-std::string failure_block(const Failure& failure, bool colour) {
-  std::string out = coloured(look_of(failure.verdict).word, failure.verdict, colour);
-  if (!failure.property.empty()) out += " " + plain(failure.property);
-  out += named("key", failure.key) + named("scenario", failure.scenario) +
-         named("seed", failure.seed) + "\n";
-  out += indented("", failure.sentence);
-  out += indented("shrunk ", failure.shrunk);
-  out += indented("replay:  ", failure.replay);
-  out += indented("report:  ", failure.report);
-  return out;
 }
 
 std::string Progress::facts(std::uint64_t done, std::uint64_t failures, Elapsed elapsed) const {

@@ -14,23 +14,6 @@ namespace plumbline::reports {
 // repeats what the words say.
 std::string coloured(std::string_view text, SeedVerdict verdict, bool colour);
 
-// What is told of one failing run. Empty texts leave out their part or their line.
-struct Failure {
-  SeedVerdict verdict = SeedVerdict::kViolation;
-  std::string property;
-  std::string key;
-  std::string scenario;
-  std::string seed;
-  std::string sentence;
-  std::string shrunk;  // "4123 ops/11 faults -> 2 ops/1 fault"
-  std::string replay;
-  std::string report;
-};
-
-// The last lines of a failure: what is wrong in one sentence, and the exact command that shows it
-// again. Values cannot smuggle escape sequences into the terminal.
-std::string failure_block(const Failure& failure, bool colour = false);
-
 enum class ProgressStyle {
   kBar,    // One line on a terminal, drawn over and over; at most ten times a second.
   kPlain,  // A line of its own every 10 % or 30 s, for logs: no carriage return, no colour.

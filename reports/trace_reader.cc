@@ -158,14 +158,4 @@ checker::Result<Trace> read_trace(const std::string& path) {
   return parse_trace(*content, path);
 }
 
-std::vector<std::string> story(const Trace& trace, TimeWindow window) {
-  std::vector<std::string> lines;
-  for (const TraceRecord& record : trace.records) {
-    if (!window.contains(record.time_ns)) continue;
-    lines.push_back(fmt::format("{:>12}  {:<6}  {}", seconds_number(record.time_ns, 6),
-                                plain(trace.who(record)), plain(trace.text_of(record))));
-  }
-  return lines;
-}
-
 }  // namespace plumbline::reports

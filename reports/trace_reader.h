@@ -142,8 +142,4 @@ struct TimeWindow {
 checker::Result<Trace> parse_trace(std::string_view content, const std::string& file_name);
 checker::Result<Trace> read_trace(const std::string& path);
 
-// One line per record in the window, of the form
-//   "   12.050000  n3.2    steps down: term 5 > 4".
-std::vector<std::string> story(const Trace& trace, TimeWindow window);
-
 }  // namespace plumbline::reports

@@ -44,7 +44,6 @@ void MachineClock::unfreeze_wall(TrueTime now) {
 }
 
 std::int64_t MachineClock::local(TrueTime now) const {
-  if (frozen_) return anchor_local_;
   const std::int64_t elapsed = now.ns - anchor_true_.ns;
   if (drift_ppm_ == 0) return anchor_local_ + elapsed;
   // In two parts, because the whole product may need a slow division of 128 bits.
@@ -54,7 +53,7 @@ std::int64_t MachineClock::local(TrueTime now) const {
 
 TrueTime MachineClock::true_time(TrueTime now, Instant when) const {
   if (instant(now) >= when) return now;
-  if (frozen_ || when == Instant::never()) return TrueTime::never();
+  if (when == Instant::never()) return TrueTime::never();
   const Wide wanted = Wide{when.ns} + boot_local_ - anchor_local_;
   const Wide rate = kMillion + drift_ppm_;
   const Wide elapsed = (wanted * kMillion + rate - 1) / rate;
@@ -71,16 +70,6 @@ void MachineClock::set_rate(TrueTime now, std::int64_t drift_ppm) {
   PLUMB_ASSERT(drift_ppm > -kMillion);
   anchor(now);
   drift_ppm_ = drift_ppm;
-}
-
-void MachineClock::freeze(TrueTime now) {
-  anchor(now);
-  frozen_ = true;
-}
-
-void MachineClock::unfreeze(TrueTime now) {
-  anchor(now);
-  frozen_ = false;
 }
 
 }  // namespace plumbline::sim

@@ -22,15 +22,12 @@ class MachineClock {
   Duration origin() const { return {boot_local_}; }
   Instant instant(TrueTime now) const { return {local(now) - boot_local_}; }
   WallTime wall(TrueTime now) const;
-  // The earliest true time, not before `now`, at which instant() is at least `when`; never() while
-  // the clock stands still.
+  // The earliest true time, not before `now`, at which instant() is at least `when`.
   TrueTime true_time(TrueTime now, Instant when) const;
 
   // REQUIRES: drift_ppm > -1,000,000.
   void set_rate(TrueTime now, std::int64_t drift_ppm);
   std::int64_t rate() const { return drift_ppm_; }
-  void freeze(TrueTime now);
-  void unfreeze(TrueTime now);
   void step_wall(Duration by);
   void freeze_wall(TrueTime now);
   void unfreeze_wall(TrueTime now);
@@ -43,7 +40,6 @@ class MachineClock {
   std::int64_t anchor_local_ = 0;
   std::int64_t boot_local_ = 0;
   std::int64_t drift_ppm_ = 0;
-  bool frozen_ = false;
   Duration wall_offset_;
   bool wall_frozen_ = false;
   WallTime wall_stands_at_;

@@ -123,11 +123,8 @@ class Inode {
   void evict_lost();
   bool has_lost() const;
 
-  // The power goes: each dirty sector gets its fate, then the cache is what is durable. `keep_size`
-  // decides about an unsynced change of the size.
-  void lose_power(
-      const std::function<SectorFate(std::uint64_t sector, std::uint32_t versions)>& fate,
-      const std::function<bool()>& keep_size);
+  // The power goes: each dirty sector gets its fate, then the cache is what is durable. The file
+  // then has `size` bytes.
   void lose_power(
       const std::function<SectorFate(std::uint64_t sector, std::uint32_t versions)>& fate,
       std::uint64_t size);

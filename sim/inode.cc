@@ -412,12 +412,6 @@ void Inode::apply(Slot& slot, std::uint64_t sector, const SectorFate& fate) {
 
 void Inode::lose_power(
     const std::function<SectorFate(std::uint64_t sector, std::uint32_t versions)>& fate,
-    const std::function<bool()>& keep_size) {
-  lose_power(fate, durable_size_ != size_ && keep_size() ? size_ : durable_size_);
-}
-
-void Inode::lose_power(
-    const std::function<SectorFate(std::uint64_t sector, std::uint32_t versions)>& fate,
     std::uint64_t size) {
   replace_pages(pages_for(size));
   for (auto& [page, slot] : slots_) {

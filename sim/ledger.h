@@ -31,12 +31,6 @@ struct Request {
   std::set<Why> reasons = {};  // that the server or the client has given for it
 };
 
-struct Job {
-  NodeId node;
-  std::string name;
-  Why why;
-};
-
 // Keeps the requests that nodes/base/ledger_marks.h and why.h report.
 class Ledger {
  public:
@@ -53,10 +47,6 @@ class Ledger {
   void note_end_of(NodeId client, TrueTime now);
   // In the order of their beginnings.
   const std::vector<Request>& requests() const { return requests_; }
-
-  // These do nothing. They stay for programs that were written against 0.5.0.
-  static void begin_job(const Job& /*job*/) {}
-  static std::vector<Job> take_jobs() { return {}; }
 
  private:
   NodeId first_client_;

@@ -277,20 +277,6 @@ void Simulation::set_clock_rate(NodeId id, std::int64_t drift_ppm) {
 
 std::int64_t Simulation::clock_rate(NodeId id) const { return machine(id).clock.rate(); }
 
-void Simulation::freeze_clock(NodeId id) {
-  Machine& m = machine(id);
-  engine_->tell(id, m.incarnation, kClockFrozen, 1, 0);
-  m.clock.freeze(engine_->now);
-  if (m.up()) m.runtime->timers().rearm();
-}
-
-void Simulation::unfreeze_clock(NodeId id) {
-  Machine& m = machine(id);
-  engine_->tell(id, m.incarnation, kClockFrozen, 0, 0);
-  m.clock.unfreeze(engine_->now);
-  if (m.up()) m.runtime->timers().rearm();
-}
-
 void Simulation::freeze_wall_clock(NodeId id) {
   engine_->tell(id, machine(id).incarnation, kClockFrozen, 1, 1);
   machine(id).clock.freeze_wall(engine_->now);

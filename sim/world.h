@@ -118,9 +118,6 @@ class Simulation {
   // -- Clocks. Monotonic time never goes back by any of these.
   void set_clock_rate(NodeId id, std::int64_t drift_ppm);
   std::int64_t clock_rate(NodeId id) const;
-  // Both clocks stand still: no timer of the node fires.
-  void freeze_clock(NodeId id);
-  void unfreeze_clock(NodeId id);
   // The wall clock alone stands still, and goes on from where it stood.
   void freeze_wall_clock(NodeId id);
   void unfreeze_wall_clock(NodeId id);

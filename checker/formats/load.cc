@@ -126,8 +126,6 @@ Result<const Format*> choose(std::string_view name, std::string_view beginning, 
 
 }  // namespace
 
-std::span<const std::string_view> format_names() { return kNames; }
-
 std::string_view format_of(std::string_view beginning, std::string_view file) {
   if (const auto format = format_of_content(beginning); !format.empty()) return format;
   for (const Format& format : kFormats) {

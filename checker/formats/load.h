@@ -32,8 +32,6 @@ struct LoadOptions {
   std::string workload = {};
 };
 
-std::span<const std::string_view> format_names();
-
 // Hands over each operation once its outcome is known, with its index in the history, and returns
 // what the history is about. Memory is needed for open operations and one entry only. Whatever is
 // wrong with the input is one Problem; operations may have been handed over before it.

@@ -4,7 +4,6 @@
 #include <array>
 #include <cctype>
 #include <charconv>
-#include <fstream>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -175,12 +174,6 @@ class ManifestReader {
 
 Result<std::vector<ManifestRow>> read_manifest(std::istream& in, const std::string& file) {
   return ManifestReader(in, file).read();
-}
-
-Result<std::vector<ManifestRow>> read_manifest_file(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  if (!in) return Problem{Problem::Kind::kIo, path, 0, with_errno("cannot be opened")};
-  return read_manifest(in, path);
 }
 
 }  // namespace plumbline::checker

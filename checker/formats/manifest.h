@@ -29,6 +29,5 @@ struct ManifestRow {
 // for people. Refused with the line: a row with more or fewer columns, without a file, with a
 // verdict that is none or a count that is no number; a file that occurs twice.
 Result<std::vector<ManifestRow>> read_manifest(std::istream& in, const std::string& file);
-Result<std::vector<ManifestRow>> read_manifest_file(const std::string& path);
 
 }  // namespace plumbline::checker

@@ -88,22 +88,4 @@ Status read_jepsen_json(std::istream& in, const std::string& file, const Params&
   return Entries<JsonReader>(in, params, take).read(file, "[", true, meta);
 }
 
-Status stream_jepsen_edn(std::istream& in, const std::string& file, const Params& params,
-                         const TakeOperation& take) {
-  Meta meta;
-  return read_jepsen_edn(in, file, params, take, meta);
-}
-
-Status stream_jepsen_json(std::istream& in, const std::string& file, const Params& params,
-                          const TakeOperation& take) {
-  Meta meta;
-  return read_jepsen_json(in, file, params, take, meta);
-}
-
-Status stream_jepsen_log(std::istream& in, const std::string& file, const Params& params,
-                         const TakeOperation& take) {
-  Meta meta;
-  return read_jepsen_log(in, file, params, take, meta);
-}
-
 }  // namespace plumbline::checker

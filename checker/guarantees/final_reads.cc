@@ -146,10 +146,6 @@ class FinalKeyFinder {
 
 }  // namespace
 
-std::map<Value, FinalKey> final_keys(const History& history, std::string_view model) {
-  return final_keys(history, model, {});
-}
-
 std::map<Value, FinalKey> final_keys(const History& history, std::string_view model,
                                      const Value& initial) {
   const std::optional<FinalKey::Shape> shape = final_shape_of(model);

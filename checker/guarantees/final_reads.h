@@ -36,9 +36,7 @@ struct FinalKey {
 };
 
 // Empty without final reads, and for a model that has none. The result points into the history.
-// REQUIRES: the history has no fault.
-std::map<Value, FinalKey> final_keys(const History& history, std::string_view model);
-// The same where a counter begins with `initial`.
+// A counter begins with `initial`. REQUIRES: the history has no fault.
 std::map<Value, FinalKey> final_keys(const History& history, std::string_view model,
                                      const Value& initial);
 

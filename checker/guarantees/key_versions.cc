@@ -83,8 +83,6 @@ bool makes_revision(const Operation& op) {
   return op.function != Function::kCas || !same_content(op.arguments[0], op.arguments[1]);
 }
 
-KeyVersions::KeyVersions(std::span<const Request* const> requests) : KeyVersions(requests, {}) {}
-
 KeyVersions::KeyVersions(std::span<const Request* const> requests, Value initial)
     : initial_(std::move(initial)) {
   const bool revisions = std::ranges::any_of(requests, [](const Request* request) {

@@ -36,7 +36,6 @@ struct SessionStep {
 // called only when the read had returned says nothing.
 class KeyVersions {
  public:
-  explicit KeyVersions(std::span<const Request* const> requests);
   KeyVersions(std::span<const Request* const> requests, Value initial);
 
   const Value& initial() const { return initial_; }

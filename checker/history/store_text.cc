@@ -169,8 +169,6 @@ std::string kv_request_text(const Value& request) {
   return out + ")";
 }
 
-std::optional<std::string> store_call_text(const Operation& op) { return store_call_text(op, {}); }
-
 std::optional<std::string> store_call_text(const Operation& op, const Contrast& contrast) {
   if (fault_of(op)) return std::nullopt;
   const Values& arguments = op.arguments;

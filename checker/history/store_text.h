@@ -19,7 +19,6 @@ std::string txn_step_text(const Operation& txn, std::size_t i);
 std::string kv_request_text(const Value& request);
 
 // Both return nothing if plain values serve the function, or if the operation has a fault.
-std::optional<std::string> store_call_text(const Operation& operation);
 std::optional<std::string> store_call_text(const Operation& operation, const Contrast& contrast);
 std::optional<std::string> store_results_text(const Operation& operation);
 

@@ -15,7 +15,6 @@ class KeyNumbers {
   // The bytes must outlive this object: they are not copied.
   std::uint32_t number_of(std::string_view key);
 
-  std::string_view key(std::uint32_t number) const { return keys_[number]; }
   std::uint32_t size() const { return static_cast<std::uint32_t>(keys_.size()); }
 
  private:

@@ -50,12 +50,6 @@ std::int64_t highest_polled(const History& history, const std::string& key) {
   return progress_of(history, key).polled;
 }
 
-std::optional<std::string> check_committed(const History& history, const std::string& key,
-                                           std::int64_t committed) {
-  const std::optional<Objection> found = progress_of(history, key).judge(key, committed);
-  return found ? std::optional(found->sentence) : std::nullopt;
-}
-
 std::optional<Objection> check_committed_offsets(const History& history) {
   const std::vector<Operation>& all = history.operations;
   // By the time of the answer. At one time, polls come before lists.

@@ -17,11 +17,8 @@ std::int64_t last_polled(const Operation& op);
 // The highest offset of the key that any poll of one key has returned, or -1.
 std::int64_t highest_polled(const History& history, const std::string& key);
 
-// A sentence if a consumer that starts at `committed` would miss a message that no poll of one key
-// has got to.
-std::optional<std::string> check_committed(const History& history, const std::string& key,
-                                           std::int64_t committed);
-// The same for each listed offset, with the sends and polls that were answered by then.
+// Objects if a consumer that starts at a listed offset would miss a message that no poll of one key
+// has got to. Only the sends and polls that were answered by then count.
 std::optional<Objection> check_committed_offsets(const History& history);
 
 }  // namespace plumbline::checker

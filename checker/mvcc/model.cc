@@ -302,11 +302,4 @@ std::vector<Event> MvccModel::events(const Interval& keys, std::int64_t first,
   return events;
 }
 
-std::size_t MvccModel::changed_by(std::int64_t revision) const {
-  const auto range =
-      std::equal_range(log_.begin(), log_.end(), Logged{revision, {}},
-                       [](const Logged& a, const Logged& b) { return a.revision < b.revision; });
-  return static_cast<std::size_t>(range.second - range.first);
-}
-
 }  // namespace plumbline::checker::mvcc

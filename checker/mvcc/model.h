@@ -50,8 +50,6 @@ class MvccModel {
   std::int64_t attached(std::int64_t lease) const;
   // What is below `revision` is no longer readable.
   void compact(std::int64_t revision);
-  // Revisions of which nothing is known pass. REQUIRES: not below the present one.
-  void skip_to(std::int64_t revision) { revision_ = revision; }
   // As it was at `revision`. Compactions stay.
   void undo_to(std::int64_t revision);
 
@@ -62,8 +60,6 @@ class MvccModel {
   // The changes within `keys` of revisions from `first` to `last`, in order of revisions and,
   // within one, of keys.
   std::vector<Event> events(const Interval& keys, std::int64_t first, std::int64_t last) const;
-  // How many keys were changed by the present revision.
-  std::size_t changed_by(std::int64_t revision) const;
 
  private:
   struct Version {

@@ -41,8 +41,6 @@ Report undecided(std::string_view property, std::string sentence) {
 
 std::string at_revision(std::int64_t revision) { return "revision " + std::to_string(revision); }
 
-std::string request_text(const KvRequest& request) { return kv_request_text(to_value(request)); }
-
 std::string who(const Journal& journal, std::uint32_t index) {
   const Operation& op = journal.operation(index);
   // A long transaction would bury the sentence. The witness lists it under its number.

@@ -20,6 +20,5 @@ Report undecided(std::string_view property, std::string sentence);
 std::string at_revision(std::int64_t revision);  // "revision 7"
 // "put(x, 7) by c1"
 std::string who(const Journal& journal, std::uint32_t index);
-std::string request_text(const KvRequest& request);
 
 }  // namespace plumbline::checker::mvcc

@@ -135,12 +135,6 @@ bool gather(const std::vector<KvRequest>& requests, Writes& all) {
 
 }  // namespace
 
-bool Interval::overlaps(const Interval& other) const {
-  if (single()) return other.contains(key);
-  if (other.single()) return contains(other.key);
-  return (endless() || other.key < end) && (other.endless() || key < other.end);
-}
-
 KvRequest parse_request(const Value& tree) {
   const Value::List& list = tree.list();
   KvRequest request;

@@ -21,7 +21,6 @@ struct Interval {
     if (single()) return other == key;
     return other >= key && (endless() || other < end);
   }
-  bool overlaps(const Interval& other) const;
 };
 
 enum class RequestKind : std::uint8_t { kPut, kRange, kDelete, kTxn };

@@ -121,10 +121,6 @@ class KeyBuilder {
 
 }  // namespace
 
-std::vector<KeyTokens> tokens_by_key(std::span<const Request> requests) {
-  return tokens_by_key(requests, {});
-}
-
 std::vector<KeyTokens> tokens_by_key(std::span<const Request> requests, const Value& initial) {
   const ByKey by_key(requests);
   std::vector<KeyTokens> keys;

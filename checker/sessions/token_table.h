@@ -37,8 +37,7 @@ struct KeyTokens {
 
 // In the order of the keys, without those on which no guarantee could be broken: where every value
 // is a scalar, only what a failed request wrote is looked at. It points into `requests`.
-std::vector<KeyTokens> tokens_by_key(std::span<const Request> requests);
-// The same for keys that begin with `initial`.
-std::vector<KeyTokens> tokens_by_key(std::span<const Request> requests, const Value& initial);
+// The keys begin with `initial`.
+std::vector<KeyTokens> tokens_by_key(std::span<const Request> requests, const Value& initial = {});
 
 }  // namespace plumbline::checker

@@ -81,8 +81,7 @@ class Call {
     fiber::Event writable;
     bool over = false;
     fiber::Event ended;
-    GrpcStatus status;  // when over
-    Metadata trailers;
+    GrpcStatus status;         // when over
     bool unprocessed = false;  // client: the server has certainly not begun the call
     Room room;                 // of the message that was read last
     std::vector<fiber::Waker> waiting_for_room;

@@ -247,7 +247,6 @@ void Connection::deliver(Event event) {
     case Event::Kind::kMetadata: state.metadata = std::move(event.metadata); break;
     default: {
       state.status = std::move(event.status);
-      state.trailers = std::move(event.metadata);
       state.unprocessed = event.unprocessed;
       end(event.call);
     }

@@ -57,7 +57,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   MemoryBudget& memory() { return *memory_of(world_); }
   Workers& workers() { return world_.workers; }
-  std::size_t calls() const { return calls_.size(); }
   bool is_server() const { return static_cast<bool>(on_call_); }
   const Stream& stream() const { return *stream_; }
   ClientPlace* place() { return place_.get(); }  // may be null

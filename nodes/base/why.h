@@ -76,12 +76,6 @@ inline constexpr Why kPartitionsChanging{"the partitions were changing"};
 inline constexpr Why kNoPartition{"the server knew no partition"};
 inline constexpr Why kNoRing{"the server was waiting for its ring"};
 
-// Only for marks::begin_job().
-inline constexpr Why kLongLog{"its log had reached a limit"};
-inline constexpr Why kCompacted{"a compaction had left garbage"};
-inline constexpr Why kReplicaLost{"a member was lost"};
-inline constexpr Why kUnconfirmed{"an owner could have missed a write"};
-
 }  // namespace why
 
 namespace marks {
@@ -95,8 +89,6 @@ inline void give_reason(const void* request, Why why) {
   if (are_read()) simulator::give_reason(request, why);
 }
 
-// Does nothing. It stays for programs that were written against 0.5.0.
-inline void begin_job(std::string_view /*name*/, Why /*why*/) {}
 }  // namespace marks
 
 // Returns `text`, which must reach the client unchanged, as its error or as a part of it.

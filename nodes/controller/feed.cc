@@ -332,12 +332,6 @@ std::optional<Refusal> Feed::accept(Yield& yield, Subscription& subscription) {
   return check_room();
 }
 
-std::optional<Refusal> Feed::stream(Yield& yield, const Subscription& subscription,
-                                    const Send& send) {
-  watch::StreamId open;
-  return yield.run_steps([&] { return stream_or_rest(yield, subscription, send, open); });
-}
-
 std::optional<Refusal> Feed::stream_or_rest(Yield& yield, const Subscription& subscription,
                                             const Send& send, watch::StreamId& open) {
   const Access& access = subscription.access;

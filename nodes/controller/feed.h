@@ -45,18 +45,13 @@ class Feed final : public namespaces::Follower {
 
   // Decides whether a stream may begin, and where.
   std::optional<Refusal> accept(Yield& yield, Subscription& subscription);
-  // After accept(). Ends when the client is gone, or with the reason why this member cannot go on.
-  std::optional<Refusal> stream(Yield& yield, const Subscription& subscription, const Send& send);
-  // Suspends until one of these keys has changed after `since`, or for `most`, or until the client
-  // of `served` has left.
-  std::optional<Refusal> wait(Yield& yield, const Access& access, const KeyRange& keys,
-                              Revision since, Duration most,
-                              const http1::Request* served = nullptr);
 
-  // The same two in steps that rest (Yield::rest). The caller keeps `open`, which begins as zero.
+  // After accept(), in steps that rest (Yield::rest). Ends when the client is gone, or with the
+  // reason why this member cannot go on. The caller keeps `open`, which begins as zero.
   std::optional<Refusal> stream_or_rest(Yield& yield, const Subscription& subscription,
                                         const Send& send, watch::StreamId& open);
-  // After its end, the result returns the same again.
+  // Waits until one of these keys has changed after `since`, or for `most`, or until the client of
+  // `served` has left. After its end, the result returns the same again.
   using Steps = std::function<std::optional<Refusal>(Yield&)>;
   Steps wait_in_steps(const Access& access, const KeyRange& keys, Revision since, Duration most,
                       const http1::Request* served);

@@ -80,10 +80,4 @@ Feed::Steps Feed::wait_in_steps(const Access& access, const KeyRange& keys, Revi
   };
 }
 
-std::optional<Refusal> Feed::wait(Yield& yield, const Access& access, const KeyRange& keys,
-                                  Revision since, Duration most, const http1::Request* served) {
-  Poll poll(*this, access, since, most);
-  return yield.run_steps([&] { return poll.step(yield, keys, served); });
-}
-
 }  // namespace plumbline::controller

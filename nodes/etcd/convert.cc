@@ -8,7 +8,7 @@ namespace {
 namespace pb = etcdserverpb;
 
 template <class Message>
-mvcc::KeyRange range_of(Message& message) {
+KeyRange range_of(Message& message) {
   return {std::move(*message.mutable_key()), std::move(*message.mutable_range_end())};
 }
 
@@ -84,7 +84,7 @@ mvcc::RangeRequest from_wire(pb::RangeRequest&& message) {
 mvcc::PutRequest from_wire(pb::PutRequest&& message) {
   return {.key = std::move(*message.mutable_key()),
           .value = std::move(*message.mutable_value()),
-          .lease = mvcc::LeaseId(message.lease()),
+          .lease = LeaseId(message.lease()),
           .prev_kv = message.prev_kv(),
           .ignore_value = message.ignore_value(),
           .ignore_lease = message.ignore_lease()};

@@ -10,8 +10,8 @@
 #include "nodes/etcd/auth/account_options.h"
 #include "nodes/etcd/maintenance/maintenance_options.h"
 #include "nodes/etcd/members/member_options.h"
-#include "nodes/etcd/monitor/metrics_text.h"
 #include "nodes/etcd/state/slicing.h"
+#include "nodes/service/front/metrics_text.h"
 #include "nodes/service/lease/leases.h"
 #include "nodes/service/watch/watches.h"
 #include "nodes/storage/engine.h"
@@ -35,7 +35,7 @@ struct Options {
 
   // HTTP.
   // Adds to /metrics what only the environment knows. May be absent.
-  std::function<void(MetricsText&)> report_process = {};
+  std::function<void(service::MetricsText&)> report_process = {};
 
   AccountOptions accounts;
   std::vector<std::string> origins = {};  // for /v0; see access::OriginPolicy

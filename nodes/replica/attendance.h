@@ -37,9 +37,6 @@ class Attendance : public Transport {
   // Files of the log are gone. The node starts again to heal if the others have a leader without
   // it. Otherwise it halts, and changes nothing.
   void give_up_log(Yield& yield, const Error& why);
-  void give_up_log(Yield& yield, const std::string& reason) {
-    give_up_log(yield, Error{Errc::kCorrupt, reason});
-  }
   // Before the group recovers: decides which replica it is.
   void identify(const GroupLog& found);
   // After all groups have recovered.

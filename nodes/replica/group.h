@@ -148,8 +148,6 @@ class Group {
   // The protocol that all members support. Propose a command of a later one only after this has
   // reached it. Hosted groups go by the first group of their node.
   std::uint32_t protocol() const;
-  // Its replica has forgotten something, and the node waits for the number of a new one.
-  bool is_returning() const { return is_returning_; }
   const ReplicaOptions& options() const { return options_; }
   // One line for a person: role, term, log, what waits. REQUIRES: core() is not null.
   std::string describe() const;

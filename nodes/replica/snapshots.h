@@ -61,8 +61,6 @@ class Snapshots {
   // Transfers. A scheduler may change the ports before it opens a box; until then the box is null.
   SnapshotOutbox::Ports outbox_ports();
   SnapshotInbox::Ports inbox_ports();
-  // Takes back a successful SnapshotInbox::Ports::load.
-  void drop_loaded() { incoming_.reset(); }
   void open_outbox(SnapshotOutbox::Ports ports);
   void open_inbox(SnapshotInbox::Ports ports);
   void close_inbox();

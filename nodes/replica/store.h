@@ -19,7 +19,6 @@ struct HttpClient {
   Bytes received;  // its first four bytes
   Connection::Place place;
 
-  bool speaks_http2() const { return received == "PRI "; }
   void hand_to(auto& server) {
     server.serve(std::move(stream), std::move(received), std::move(place));
   }

@@ -373,10 +373,6 @@ Status Engine::flush(Yield& yield) {
   return status_of(with_space(yield, *kept, [&] { return kept->tables->flush(); }), kept->path);
 }
 
-Result<std::shared_ptr<machine::Capture>> Engine::checkpoint(Yield& yield) {
-  return checkpoint(yield, {});
-}
-
 Result<std::shared_ptr<machine::Capture>> Engine::checkpoint(Yield& yield,
                                                              UniqueFunction<void()> is_fixed) {
   const std::string links =

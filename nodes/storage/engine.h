@@ -180,11 +180,10 @@ class Engine final : public Reader {
   // Makes all commits so far durable.
   Status flush(Yield& yield);
   // A durable image of the committed state. It shares its tables with the engine by hard links.
-  Result<std::shared_ptr<machine::Capture>> checkpoint(Yield& yield);
   // Calls `is_fixed` as soon as later commits cannot enter the image. It does not call it if there
   // are uncommitted writes.
   Result<std::shared_ptr<machine::Capture>> checkpoint(Yield& yield,
-                                                       UniqueFunction<void()> is_fixed);
+                                                       UniqueFunction<void()> is_fixed = {});
   // Writes some tables again without what is erased or replaced. An empty `from` begins a pass over
   // all of them. Returns where to continue, or nothing after the last table.
   Result<std::optional<Bytes>> rewrite_tables(Yield& yield, const Bytes& from);

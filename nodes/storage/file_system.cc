@@ -385,11 +385,7 @@ class PortFileSystem final : public rocksdb::FileSystem {
 }  // namespace
 
 std::shared_ptr<rocksdb::FileSystem> make_file_system(Disk& disk) {
-  return make_file_system(disk, UINT64_MAX);
-}
-
-std::shared_ptr<rocksdb::FileSystem> make_file_system(Disk& disk, std::uint64_t open_tables_max) {
-  return make_file_system(disk, open_tables_max, std::make_shared<std::atomic<std::uint64_t>>());
+  return make_file_system(disk, UINT64_MAX, std::make_shared<std::atomic<std::uint64_t>>());
 }
 
 std::shared_ptr<rocksdb::FileSystem> make_file_system(Disk& disk, std::uint64_t open_tables_max,

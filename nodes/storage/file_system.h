@@ -16,7 +16,6 @@ using CurrentManifest = std::shared_ptr<std::atomic<std::uint64_t>>;
 // The files of RocksDB on the Disk port. The disk outlives it.
 std::shared_ptr<rocksdb::FileSystem> make_file_system(Disk& disk);
 // See EngineOptions::open_tables_max.
-std::shared_ptr<rocksdb::FileSystem> make_file_system(Disk& disk, std::uint64_t open_tables_max);
 std::shared_ptr<rocksdb::FileSystem> make_file_system(Disk& disk, std::uint64_t open_tables_max,
                                                       CurrentManifest current);
 

@@ -211,17 +211,4 @@ std::unique_ptr<Snapshot> make_snapshot_for_scan(std::shared_ptr<Database> datab
   return snapshot;
 }
 
-std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database,
-                                        rocksdb::WriteBatchWithIndex& writes) {
-  Layers copy;
-  const std::unique_ptr<rocksdb::WBWIIterator> at(writes.NewIterator());
-  for (at->SeekToFirst(); at->Valid(); at->Next()) {
-    const rocksdb::WriteEntry write = at->Entry();
-    const bool puts = write.type == rocksdb::kPutRecord;
-    copy.write(view_of(write.key), puts ? std::optional(view_of(write.value)) : std::nullopt);
-  }
-  Moment now = moment_with(database, copy.with_writes());
-  return make_snapshot(std::move(database), ReadFrom::kDisk, std::move(now));
-}
-
 }  // namespace plumbline::storage

@@ -73,9 +73,6 @@ std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database, Read
                                         Moment at);
 // See Engine::snapshot_with_writes().
 std::unique_ptr<Snapshot> make_snapshot_with_writes(std::shared_ptr<Database> database);
-// Deprecated.
-std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database,
-                                        rocksdb::WriteBatchWithIndex& writes);
 // Reads from the disk, and does not displace other blocks from the cache.
 std::unique_ptr<Snapshot> make_snapshot_for_scan(std::shared_ptr<Database> database, Moment at);
 

@@ -65,15 +65,6 @@ rocksdb::Status Recovery::flush() {
   return done;
 }
 
-rocksdb::Status Recovery::begin_flush() {
-  return unless_resuming([this] {
-    rocksdb::FlushOptions soon;
-    soon.wait = false;
-    soon.allow_write_stall = true;
-    return rocks_->Flush(soon);
-  });
-}
-
 void Recovery::OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) {
   using Reason = rocksdb::BackgroundErrorReason;
   // A flush reports its manifest as kManifestWriteNoWAL.

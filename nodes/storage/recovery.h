@@ -49,8 +49,6 @@ class Recovery final : public rocksdb::EventListener {
   int new_tables() const;
   // Makes all writes durable. REQUIRES: called within with_space().
   rocksdb::Status flush();
-  // Never blocks. Deprecated.
-  rocksdb::Status begin_flush();
 
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
   void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status,

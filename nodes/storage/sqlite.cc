@@ -149,8 +149,6 @@ void Sqlite::stop_on(const Cancellation& cancellation) {
       &cancellation_);
 }
 
-std::int64_t Sqlite::changes() const { return sqlite3_changes64(database_.get()); }
-
 std::uint64_t Sqlite::cached_bytes() const {
   int bytes = 0;
   int most = 0;

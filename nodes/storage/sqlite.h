@@ -64,8 +64,6 @@ class Sqlite {
   void run(const char* sql, std::initializer_list<SqlValue> values = {}, const Visit& visit = {});
   // Soon after the cancellation, a statement ends with the error abandoned().
   void stop_on(const Cancellation& cancellation);
-  // Rows that the last INSERT, UPDATE or DELETE has changed.
-  std::int64_t changes() const;
   const Status& status() const { return status_; }
   // The caller has found a row that it cannot decode.
   void report_damage(const std::string& what) {

@@ -117,11 +117,6 @@ Result<bool> find_half_copy(Disk& disk, const std::string& path) {
   return was_found(disk.open(Yield::never(), path + kChangingSuffix, OpenMode::kRead));
 }
 
-bool is_half_copied(Disk& disk, const std::string& path) {
-  const Result<bool> found = find_half_copy(disk, path);
-  return !found || *found;
-}
-
 Status check_database_files(Disk& disk, const std::string& path) {
   std::vector<std::string> needed{path};
   const Result<bool> is_half = find_half_copy(disk, path);

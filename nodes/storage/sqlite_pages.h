@@ -26,8 +26,6 @@ Status check_pages(const std::string& path, std::uint64_t offset, BytesView page
 
 // Whether a checkpoint has copied only a part of the write-ahead log into the database `path`.
 Result<bool> find_half_copy(Disk& disk, const std::string& path);
-// The same, but also true if that is not known.
-bool is_half_copied(Disk& disk, const std::string& path);
 
 // The database `path` was complete once. Errors: kCorrupt if it is missing or empty, or if its
 // write-ahead log is, and a checkpoint has copied only a part of that.

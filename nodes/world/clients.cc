@@ -22,8 +22,10 @@ std::uint64_t spare_places_beside(std::uint64_t connections) {
 
 std::unique_ptr<ClientPlace> Clients::admit() {
   if (regular_.taken < limits_.connections / 2) told_refusal_ = false;
-  if (!is_full()) return std::make_unique<ClientPlace>(shared_from_this(), next_++);
-  tell(told_refusal_, "refuses further clients: it " + describe_limit());
+  if (!is_full()) return std::make_unique<ClientPlace>(shared_from_this());
+  // One line stands for many clients.
+  if (!std::exchange(told_refusal_, true) && notice_)
+    notice_({.text = "refuses further clients: it " + describe_limit()});
   return nullptr;
 }
 
@@ -40,7 +42,7 @@ std::unique_ptr<ClientPlace> Clients::admit(Instant now, UniqueFunction<void()> 
       if (spare_.idle.empty()) return nullptr;
       spare_.idle.front()->give_up();
     }
-    place = std::make_unique<ClientPlace>(shared_from_this(), next_++);
+    place = std::make_unique<ClientPlace>(shared_from_this());
     place->count_as(&spare_);
   }
   place->disconnect_ = std::move(disconnect);
@@ -53,35 +55,11 @@ std::string Clients::describe_limit() const {
                  " connections, which is its limit; close some, or raise --clients-max");
 }
 
-void Clients::disconnect_unread() {
-  while (unread_ > limits_.unread_bytes) {
-    ClientPlace& largest =
-        *std::max_element(places_.begin(), places_.end(), [](const auto& a, const auto& b) {
-           return a.second->unread_ < b.second->unread_;
-         })->second;
-    if (unread_ - largest.unread_ <= limits_.unread_bytes) return;
-    tell(told_unread_, "disconnects clients that do not read their answers: more than " +
-                           std::to_string(limits_.unread_bytes >> 20) + " MiB wait for them");
-    largest.set_unread(0);
-    largest.disconnect_();
-  }
-}
-
-void Clients::tell(bool& told, std::string text) {
-  if (!std::exchange(told, true) && notice_) notice_({.text = std::move(text)});
-}
-
-ClientPlace::ClientPlace(std::shared_ptr<Clients> clients, std::uint64_t number)
-    : clients_(std::move(clients)), number_(number) {
-  clients_->places_.emplace(number, this);
+ClientPlace::ClientPlace(std::shared_ptr<Clients> clients) : clients_(std::move(clients)) {
   count_as(&clients_->regular_);
 }
 
-ClientPlace::~ClientPlace() {
-  set_unread(0);
-  count_as(nullptr);
-  clients_->places_.erase(number_);
-}
+ClientPlace::~ClientPlace() { count_as(nullptr); }
 
 void ClientPlace::count_as(Clients::Kind* kind) {
   set_busy();
@@ -123,14 +101,6 @@ void ClientPlace::report(Stall stall, Instant now) {
   warn(stall == Stall::kReading ? "disconnects clients that do not read their answers"
                                 : "disconnects clients that do not finish their requests",
        now);
-}
-
-void ClientPlace::set_unread(std::size_t bytes) {
-  const bool grows = bytes > unread_;
-  clients_->unread_ += bytes - unread_;
-  unread_ = bytes;
-  if (grows) return clients_->disconnect_unread();
-  if (clients_->unread_ < clients_->limits_.unread_bytes / 2) clients_->told_unread_ = false;
 }
 
 }  // namespace plumbline

@@ -24,9 +24,6 @@ class Clients : public std::enable_shared_from_this<Clients> {
  public:
   struct Limits {
     std::uint64_t connections = 0;  // at a time; zero: no limit
-    // Only for ClientPlace::set_unread(). The client with the most unread bytes is disconnected
-    // when the others together exceed this.
-    std::size_t unread_bytes = 64u << 20;
   };
 
   // `notice` may be absent. REQUIRES: made by std::make_shared, because places may live longer.
@@ -50,26 +47,19 @@ class Clients : public std::enable_shared_from_this<Clients> {
 
   bool is_full() const { return limits_.connections != 0 && regular_.taken >= limits_.connections; }
   std::string describe_limit() const;
-  void disconnect_unread();
-  // Once, until `told` is reset: one line stands for many clients.
-  void tell(bool& told, std::string text);
 
   const Limits limits_;
   const TakeNotice notice_;
-  std::map<std::uint64_t, ClientPlace*> places_;
   Kind regular_;
   Kind spare_;
-  std::uint64_t next_ = 0;
-  std::size_t unread_ = 0;
   bool told_refusal_ = false;
-  bool told_unread_ = false;
   std::map<std::string, Instant> warned_;  // when each line was last logged
 };
 
 // Held as long as a client's connection lives.
 class ClientPlace {
  public:
-  ClientPlace(std::shared_ptr<Clients> clients, std::uint64_t number);
+  explicit ClientPlace(std::shared_ptr<Clients> clients);
   ~ClientPlace();
   ClientPlace(const ClientPlace&) = delete;
   ClientPlace& operator=(const ClientPlace&) = delete;
@@ -89,12 +79,6 @@ class ClientPlace {
   Duration pauses() const { return pauses_; }
   void add_pause(Duration pause) { pauses_ = pauses_ + pause; }
 
-  // These two are for a program's own server that does not use the budget of memory. `disconnect`
-  // ends the connection and frees its answers. It may be called by the set_unread() of any client.
-  void on_overflow(UniqueFunction<void()> disconnect) { disconnect_ = std::move(disconnect); }
-  // The bytes of all answers that wait to be sent.
-  void set_unread(std::size_t bytes);
-
  private:
   friend class Clients;
 
@@ -102,13 +86,11 @@ class ClientPlace {
   void give_up();
 
   const std::shared_ptr<Clients> clients_;
-  const std::uint64_t number_;
   UniqueFunction<void()> disconnect_;
   Clients::Kind* kind_ = nullptr;  // null: it was given up
   std::optional<std::list<ClientPlace*>::iterator> among_idle_;
   Instant idle_since_;
   Duration pauses_ = {};
-  std::size_t unread_ = 0;
 };
 
 }  // namespace plumbline

@@ -6,10 +6,6 @@ Status check_space(Yield& yield, Disk& disk, std::uint64_t bytes) {
   return disk.free_bytes(yield) < bytes ? Status(Errc::kNoSpace) : Status();
 }
 
-Status check_space(Yield& yield, Disk& disk, const std::string& /*folder*/, std::uint64_t bytes) {
-  return check_space(yield, disk, bytes);
-}
-
 std::uint64_t bytes_of_tree(Yield& yield, Disk& disk, const std::string& path) {
   if (const auto names = disk.list(yield, path)) {
     const std::string inside = path + "/";

@@ -36,7 +36,6 @@ class TransportCore : public std::enable_shared_from_this<TransportCore> {
   const TransportOptions& options() const { return options_; }
   trace::Sink& trace() { return trace_; }
   Life& life() { return *life_; }
-  bool closed() const { return closed_; }
   void deliver(NodeId from, BytesView payload);
   void note_own_number() { was_called_as_itself_ = true; }
   void note_failed_handshake() const {

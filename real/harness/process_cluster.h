@@ -109,7 +109,6 @@ class ProcessCluster : public scenarios::Cluster {
   // Null unless the nodes are those of a script, and are started.
   ScriptObserver* script() const { return script_; }
   ScriptRun* script_run() const { return script_run_.get(); }
-  Duration slowest_start_of_client() const { return script_clients_.slowest_start; }
   // "leader", "ready", "not ready", "up", "paused", "removed" or "down".
   std::string role_of(NodeId node) const;
   void start_clients();

@@ -43,8 +43,6 @@ class RealRun {
   std::optional<std::uint64_t> leader_changes() const {
     return leader_ ? std::optional(leader_changes_) : std::nullopt;
   }
-  // The cautions of judge().
-  std::vector<std::string> remarks() const { return judge().cautions; }
   // From the end of the rehearsal to the end of the faults. REQUIRES of both: run() succeeded.
   std::pair<TrueTime, TrueTime> time_of_faults() const;
   std::string describe_hosts() const { return cluster_->describe_hosts(); }

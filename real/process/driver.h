@@ -32,8 +32,6 @@ class Driver {
 
   // The process calls these once, in this order. Errors: a line for the operator.
   virtual Status open() { return {}; }
-  // This one follows a restore. It is left out when the node starts again in the same process.
-  virtual Status prepare_first_start() { return {}; }
   // Only for a member with --force-new-cluster, and only if that flag is to act.
   virtual Status force_new_cluster() { return {}; }
   virtual Transport& transport() { return host_.machine.world().transport; }

@@ -164,24 +164,4 @@ void JoiningHost::report_waiting(const std::string& line) {
   log_waiting(given_.bootstrap.waits(), line);
 }
 
-Status join_group(ReplicaSettings& settings) {
-  struct WithoutNode final : JoiningHost {
-    using JoiningHost::JoiningHost;
-    Result<Ports> open() override { return Errc::kUnsupported; }
-    Result<replica::Replica*> make_node(World& /*world*/,
-                                        replica::ReplicaOptions /*options*/) override {
-      return Errc::kUnsupported;
-    }
-  };
-  if (!settings.joining) return {};
-  startup::Plan plan = plan_of(settings);
-  WithoutNode host(settings);
-  Status done = startup::find_cluster(plan, host);
-  settings.cluster = settings.options.log.identity.cluster;
-  settings.joining->joined = plan.joined;
-  settings.joining->learned = plan.joined.learned;
-  if (plan.joined.contact) settings.joining->identity = plan.joined.contact->identity.value;
-  return done;
-}
-
 }  // namespace plumbline::process

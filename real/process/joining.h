@@ -34,17 +34,12 @@ Status ask_store(const Contacts& contacts, const tls::Options& own,
                  const std::vector<Address>& listens, Duration patience,
                  const std::function<Status(Yield&, World&)>& attempt,
                  const ServeMeanwhile& serve = {});
-using startup::kJoinPatience;
 
 struct Joining {
   Contacts contacts;
   NodeId node;            // zero: any number
   bool has_data = false;  // the node has started before
   std::string token = {};
-  // Set by join_group(). The first two repeat parts of the third, for released callers.
-  std::uint64_t identity = 0;
-  std::set<NodeId> learned = {};
-  startup::Joined joined = {};
 };
 
 struct ReplicaSettings;
@@ -72,9 +67,5 @@ class JoiningHost : public startup::Host {
   const ReplicaSettings& given_;
   std::shared_ptr<WaitingFile> waiting_;
 };
-
-// Adds the node to the Raft group, and completes its settings. A node whose address the group has
-// already takes that place. Without --join-to, it does nothing.
-Status join_group(ReplicaSettings& settings);
 
 }  // namespace plumbline::process

@@ -220,8 +220,6 @@ Status ReplicaProcess::restore() {
 }
 
 Result<replica::Replica*> ReplicaProcess::make_node(World& world, replica::ReplicaOptions options) {
-  if (const Status done = is_first_ ? driver_->prepare_first_start() : Status(); !done)
-    return done.error();
   streams_ = std::make_unique<NotingStreams>(
       world.streams, [this](const Result<Address>& where) { listening(where); });
   node_world_.emplace(with_streams(world, *streams_));

@@ -143,27 +143,17 @@ Exit run_doctor(const Program& program, const DoctorOptions& options, const Prob
   return doctor.healthy ? Exit::kPassed : Exit::kInfrastructure;
 }
 
-CLI::App* add_command(CLI::App& app, Program& program,
-                      const std::shared_ptr<DoctorOptions>& options, const ProbeMachine& probe) {
-  CLI::App* command = app.add_subcommand("doctor", "Check whether this machine can run plumbline");
-  add_format_option(*command, options->format);
-  command->callback(
-      [options, probe, &program] { program.exit = run_doctor(program, *options, probe); });
-  return command;
-}
-
 }  // namespace
 
-void add_doctor(CLI::App& app, Program& program) {
-  add_command(app, program, std::make_shared<DoctorOptions>(),
-              [] { return std::vector<programs::MachineNeed>(); });
-}
-
-void add_doctor_with(CLI::App& app, Program& program, const ProbeMachine& probe) {
+void add_doctor(CLI::App& app, Program& program, const ProbeMachine& probe) {
   const auto options = std::make_shared<DoctorOptions>();
-  add_command(app, program, options, probe)
-      ->add_flag("--server", options->is_for_server,
-                 "check only what `sim --server` needs, and exit with status 3 if it cannot run");
+  CLI::App* command = app.add_subcommand("doctor", "Check whether this machine can run plumbline");
+  add_format_option(*command, options->format);
+  command->add_flag(
+      "--server", options->is_for_server,
+      "check only what `sim --server` needs, and exit with status 3 if it cannot run");
+  command->callback(
+      [options, probe, &program] { program.exit = run_doctor(program, *options, probe); });
 }
 
 }  // namespace plumbline::cli

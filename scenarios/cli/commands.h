@@ -69,7 +69,6 @@ void add_explain(CLI::App& app, Program& program);
 void add_real(CLI::App& app, Program& program);
 void add_plants(CLI::App& app, Program& program);
 void add_model_check(CLI::App& app, Program& program);
-void add_doctor(CLI::App& app, Program& program);
 void add_version(CLI::App& app, Program& program);
 // Hidden: what a determinism check starts.
 void add_rerun(CLI::App& app, Program& program);

@@ -11,7 +11,7 @@ namespace plumbline::cli {
 // The library of commands does not link the supervisor, so the program passes its probe.
 using ProbeMachine = std::function<std::vector<programs::MachineNeed>()>;
 
-// Like add_doctor(), but the command also reports what `sim --bin` and `sim --server` need.
-void add_doctor_with(CLI::App& app, Program& program, const ProbeMachine& probe);
+// `probe` reports what `sim --bin` and `sim --server` need.
+void add_doctor(CLI::App& app, Program& program, const ProbeMachine& probe);
 
 }  // namespace plumbline::cli

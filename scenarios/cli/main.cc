@@ -52,7 +52,7 @@ int main(int argc, char** argv) {
   const Systems systems("plumbline", std::move(all));
   Program program{.systems = systems, .suites = "scenarios/suites", .store_suites = store_suites};
   const auto add_full_doctor = +[](CLI::App& app, Program& self) {
-    add_doctor_with(app, self, [] {
+    add_doctor(app, self, [] {
       auto needs = plumbline::programs::probe_machine();
       for (const auto& need : plumbline::programs::probe_options()) needs.push_back(need);
       needs.push_back(plumbline::hosts::probe_hosts());

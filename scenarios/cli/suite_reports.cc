@@ -170,13 +170,6 @@ void add_report_options(CLI::App& command, ReportArguments& arguments) {
       ->check(CLI::IsMember({"auto", "always", "never"}));
 }
 
-Result<Baseline> load_baseline(const ReportArguments& arguments) {
-  if (arguments.baseline.empty()) return Baseline();
-  const auto signatures = reports::read_baseline(arguments.baseline);
-  if (!signatures) return Error{Errc::kInvalid, signatures.problem().text()};
-  return Baseline(signatures.value());
-}
-
 Result<ReportContext> prepare_reports(const Program& program, const ReportArguments& arguments) {
   ReportContext context{.program = &program, .jobs = scenarios::usable_processors()};
   if (!arguments.baseline.empty()) {
@@ -228,7 +221,6 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   reports::SuiteSummary summary = reports::summarize(
       results, {.probes = context.probes.value_or(reports::probes_of(campaigns))});
   summary.notes.insert(summary.notes.begin(), context.notes.begin(), context.notes.end());
-  if (context.baseline) reports::compare_with_baseline(*context.baseline, summary);
   reports::set_folder(out, summary);
   reports::add_portable_replays(campaigns, arguments.artifact, summary);
   reports::add_probe_chances(campaigns, summary);

@@ -31,12 +31,7 @@ struct ReportArguments {
 
 void add_report_options(CLI::App& command, ReportArguments& arguments);
 
-using Baseline = std::optional<std::set<std::string>>;
-// Only the signatures, which cannot show a fix. Errors: kInvalid.
-Result<Baseline> load_baseline(const ReportArguments& arguments);
-
 struct ReportContext {
-  Baseline baseline;
   std::vector<std::string> notes;  // for all reports
   // By default those of all campaigns that the directory has.
   std::optional<std::vector<reports::KnownProbe>> probes;

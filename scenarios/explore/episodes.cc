@@ -87,17 +87,4 @@ Scenario draw_for_server(const Scenario& scenario, KeyedRandom& random) {
   return drawn;
 }
 
-std::vector<Fault> draw_episodes(const Scenario& scenario, const std::vector<Fault>& kinds,
-                                 bool knows_leader, std::uint64_t seed) {
-  Scenario grown = with_paced_faults(scenario, kinds, default_pacing(scenario, kinds.size()),
-                                     knows_leader, seed);
-  const std::int64_t per_mille = 1'000 * faults_end(scenario).ns / faults_end(grown).ns;
-  for (Fault& fault : grown.faults) {
-    for (Duration* const time : {&fault.at, &fault.duration})
-      *time = microseconds(time->ns / 1'000 * per_mille / 1'000);
-    if (shape_of(fault.kind).targets == Targets::kAll) fault.amount = 0;
-  }
-  return grown.faults;
-}
-
 }  // namespace plumbline::scenarios

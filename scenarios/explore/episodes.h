@@ -24,8 +24,4 @@ Scenario with_paced_faults(Scenario scenario, const std::vector<Fault>& kinds, c
 // sync or a rename.
 Scenario draw_for_server(const Scenario& scenario, KeyedRandom& random);
 
-// Deprecated: those faults at the default pace, fitted into the scenario's time.
-std::vector<Fault> draw_episodes(const Scenario& scenario, const std::vector<Fault>& kinds,
-                                 bool knows_leader, std::uint64_t seed);
-
 }  // namespace plumbline::scenarios

@@ -19,17 +19,9 @@ inline std::int64_t ending_of(const scenarios::Scenario& scenario) {
   return milliseconds(scenario.duration_ms - scenario.quiet_ms).ns;
 }
 
-inline bool is_of_ending(const checker::Operation& op, const scenarios::Scenario& scenario) {
-  return op.invoked_at >= ending_of(scenario);
-}
-
 // Holds the history to what the scenario's workload and program promise, as `check --workload`
 // does.
 checker::CheckResult check_workload(const scenarios::Scenario& scenario,
                                     const checker::History& history);
-
-using checker::check_committed;
-using checker::highest_polled;
-using checker::last_polled;
 
 }  // namespace plumbline::programs

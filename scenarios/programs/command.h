@@ -6,8 +6,6 @@
 
 namespace plumbline::programs {
 
-using scenarios::choose_folder;
-
 // Whether the kernel can execute the command. Errors: kInvalid, with what to change.
 Status check_command(const scenarios::ProgramSpec& program);
 

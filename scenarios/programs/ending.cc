@@ -10,10 +10,9 @@
 
 #include "checker/guarantees/final_reads.h"
 #include "checker/guarantees/split_polls.h"
+#include "checker/maelstrom/lagging_reads.h"
 #include "checker/maelstrom/unseen_writes.h"
 #include "scenarios/programs/checks.h"
-#include "scenarios/programs/lagging_reads.h"
-#include "scenarios/programs/unseen_writes.h"
 #include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::programs {
@@ -103,7 +102,8 @@ class Ending {
   // Earlier reads would help a node that catches up only when it is asked. Only a whole round is
   // marked, because a part of it would make a difference between nodes look like a loss.
   void read_once_at_each_node() {
-    const auto check_early_reads = workload_.model == "set" ? check_early_sets : check_early_sums;
+    const auto check_early_reads =
+        workload_.model == "set" ? checker::check_early_sets : checker::check_early_sums;
     if (check_early_reads(history_)) return;  // the verdict is certain
     const Duration rest = scenario_.program->as_maelstrom ? kRestOfMaelstrom : kLagMax;
     wait(std::max(Duration{}, deadline_in(rest) - cluster_.now()));
@@ -136,7 +136,7 @@ class Ending {
 
   // These two return false if no node lags.
   bool look_for_unseen_writes(NodeId node, TrueTime end) {
-    const Reads reads = reads_of(find_unseen_writes(scenario_, history_));
+    const Reads reads = reads_of(checker::find_unseen_writes(history_, ending_of(scenario_)));
     if (!reads.empty()) read_at(node, reads, end);
     return !reads.empty();
   }
@@ -196,7 +196,7 @@ class Ending {
       // A correct node may need longer than the timeout for many keys.
       if (session_.last().note() == kTimeout) keys_max_ = 1;
       for (const Operation& poll : split_poll(session_.last())) {
-        const std::int64_t offset = last_polled(poll);
+        const std::int64_t offset = checker::last_polled(poll);
         if (offset >= 0 && offset >= poll.arguments[0].number() && offset < INT64_MAX)
           continue_poll(reads, poll.key.view(), offset + 1);
       }

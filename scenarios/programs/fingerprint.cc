@@ -16,8 +16,4 @@ real::Inputs inputs_at(const scenarios::ProgramSpec& program, const std::set<std
   return real::named_from(program.folder, inputs);
 }
 
-std::string fingerprint_of(const std::set<std::string>& paths) {
-  return real::fingerprint_of_files(inputs_at({}, paths));
-}
-
 }  // namespace plumbline::programs

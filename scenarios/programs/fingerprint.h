@@ -11,7 +11,4 @@ namespace plumbline::programs {
 // What is now at these paths, which the program has used, under the names of real::Inputs.
 real::Inputs inputs_at(const scenarios::ProgramSpec& program, const std::set<std::string>& paths);
 
-// A hash of the contents of the files among these paths.
-std::string fingerprint_of(const std::set<std::string>& paths);
-
 }  // namespace plumbline::programs

@@ -44,7 +44,8 @@ bool Session::ask(Yield& yield, const Call& call) {
   if (last().outcome != checker::Outcome::kOk) return false;
   if (workload_.name != "kafka") return true;
   for (const Operation& part : split_poll(last())) {
-    if (last_polled(part) >= 0) cluster_.history_of_log(part.key.str()).operations.push_back(part);
+    if (checker::last_polled(part) >= 0)
+      cluster_.history_of_log(part.key.str()).operations.push_back(part);
   }
   return true;
 }
@@ -62,7 +63,7 @@ bool Session::perform(Yield& yield, const Call& call) {
   }
   Call commit{.name = "commit_offsets"};
   for (const Operation& part : split_poll(last())) {
-    const std::int64_t offset = last_polled(part);
+    const std::int64_t offset = checker::last_polled(part);
     if (offset < 0 || offset == INT64_MAX) continue;
     commit.arguments.emplace_back(Value::List{part.key.view(), offset});
     offsets_[part.key.view()] = offset + 1;
@@ -85,7 +86,7 @@ bool Session::fetch_offsets(Yield& yield, const Value::List& keys) {
 void Session::skip_polled_records() {
   for (auto& [name, offset] : offsets_) {
     const std::string key(name.text());
-    offset = std::max(offset, highest_polled(cluster_.history_of_log(key), key));
+    offset = std::max(offset, checker::highest_polled(cluster_.history_of_log(key), key));
   }
 }
 

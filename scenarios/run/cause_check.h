@@ -30,7 +30,6 @@ class CauseCheck {
 
   // Whether the system need not have served the request at that time.
   bool may_be_unavailable(const sim::Request& failed) const;
-  bool may_lack_nodes(const sim::Request& failed) const { return may_be_unavailable(failed); }
 
  private:
   // The end of a sentence, or nothing if the failure is right.

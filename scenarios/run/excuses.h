@@ -15,9 +15,6 @@ namespace plumbline::scenarios {
 
 class SimCluster;
 
-// This and touched_between() do nothing. They stay for programs of earlier releases.
-inline bool spares_other_nodes(FaultKind /*kind*/) { return false; }
-
 // Decides what the faults of a run excuse, and counts each use. It knows only what the testbed has
 // done, and never asks a node.
 class Excuses final : public Umpire {
@@ -48,7 +45,6 @@ class Excuses final : public Umpire {
 
   // A node was started or stopped, or members have changed. That explains failures as a fault does.
   void note_handling(NodeId node = {});
-  static std::set<NodeId> touched_between(TrueTime /*from*/, TrueTime /*to*/) { return {}; }
   void note_start(NodeId node);
   TrueTime last_start_of(NodeId node) const { return starts_.at(node); }
   // For an excuse whose terms are not about a fault, such as an Allowance.

@@ -65,7 +65,6 @@ void SimRun::tally(RunResult& result) const {
   cluster_.add_to(result);
   result.assertions = cluster_.asserted();
   cluster_.excuses().add_to(result);
-  result.disk_damages = simulation.damages().size();
   result.unused_overrides = simulation.random().unused_overrides();
   result.fault_periods = cluster_.fault_periods();
   for (FaultPeriod& period : result.fault_periods) {

@@ -23,11 +23,6 @@ constexpr std::string_view kClientWaits = "client-waits";
 // One cause often makes several things stuck. The first stall counts.
 std::vector<Stall> stuck_nodes(const SimCluster& cluster, const std::set<NodeId>& outside) {
   std::vector<Stall> stalls = cluster.stalls(outside);
-  const std::string clauses = cluster.not_recovered(outside);
-  if (clauses != clauses_of(stalls)) {
-    stalls.clear();
-    if (clauses.size() > 2) stalls.push_back({stuck_in(clauses), {}, clauses.substr(2)});
-  }
   std::ranges::stable_sort(stalls, std::greater(), &Stall::is_outage);
   if (stalls.empty() && !cluster.has_recovered(outside)) {
     stalls.push_back(

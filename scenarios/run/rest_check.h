@@ -22,7 +22,6 @@ class RestCheck {
 
   explicit RestCheck(SimCluster& cluster) : cluster_(cluster) {}
 
-  void after_event() {}  // stays for programs of earlier releases
   // Nodes that are `outside` need not rest. The first is called until it returns true.
   bool has_checked_idle_nodes(const std::set<NodeId>& outside);
   // True: the run must settle again. Only the first call does anything.

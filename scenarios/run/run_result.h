@@ -95,7 +95,6 @@ struct RunResult {
   std::map<std::string, std::uint64_t> probes;
   std::vector<std::string> unused_overrides;
   std::uint64_t durable_images_checked = 0;
-  std::uint64_t disk_damages = 0;
 
   checker::History history;
   checker::CheckResult checked;

@@ -364,8 +364,4 @@ std::vector<Stall> SimCluster::stalls(const std::set<NodeId>& outside) const {
   return found;
 }
 
-std::string SimCluster::not_recovered(const std::set<NodeId>& outside) const {
-  return clauses_of(stalls(outside));
-}
-
 }  // namespace plumbline::scenarios

@@ -123,7 +123,6 @@ class SimCluster : public Cluster {
 
   // For strict runs: false for a spare, and for a node that joins or has left.
   virtual bool is_in_service(NodeId node);
-  virtual Needs needs() const { return system_.needs; }
 
   // The kind of state that the nodes are in (System::signature). By default: how many are up.
   virtual std::uint64_t signature() const;
@@ -134,8 +133,6 @@ class SimCluster : public Cluster {
   virtual bool has_recovered(const std::set<NodeId>& outside) const;
   // What has not, the most telling first.
   virtual std::vector<Stall> stalls(const std::set<NodeId>& outside) const;
-  // The same as text: "; n2 is down: reason", or nothing.
-  virtual std::string not_recovered(const std::set<NodeId>& outside) const;
   // Called again and again while terms must stand still: an election that nothing called for.
   virtual std::optional<std::string> new_election(const std::set<NodeId>& /*outside*/) {
     return std::nullopt;

@@ -46,14 +46,4 @@ std::string clauses_of(const std::vector<Stall>& stalls) {
   return clauses;
 }
 
-std::string stuck_in(std::string_view not_recovered) {
-  std::string_view first;
-  while (!not_recovered.empty()) {
-    const std::string_view clause = take_until(not_recovered, "; ");
-    if (clause.find(" is down") != std::string_view::npos) return without_particulars(clause);
-    if (first.empty() && !clause.starts_with("in group ")) first = clause;
-  }
-  return first.empty() ? "a client has not finished" : without_particulars(first);
-}
-
 }  // namespace plumbline::scenarios

@@ -17,8 +17,4 @@ Stall outage_of(NodeId node, const std::string& name, const std::string& reason)
 // The texts in one string. Each has "; " in front, also the first.
 std::string clauses_of(const std::vector<Stall>& stalls);
 
-// For a cluster that overrides SimCluster::not_recovered() and has no stalls: the clause that
-// counts. That is a node that is down, otherwise the first. Without any clause, it is the clients.
-std::string stuck_in(std::string_view not_recovered);
-
 }  // namespace plumbline::scenarios

@@ -16,7 +16,6 @@
 #include "nodes/world/world.h"
 #include "scenarios/cluster/group.h"
 #include "scenarios/spec/scenario.h"
-#include "scenarios/system/needs.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline {
@@ -156,8 +155,7 @@ struct Duty {
   using Find = std::function<std::optional<std::string>(SimCluster&, NodeId)>;
 
   std::string name;
-  Find find_undone;         // is asked at rest, when the condition must be false; may be absent
-  Find find_needless = {};  // is never asked; it stays for programs of earlier releases
+  Find find_undone;  // is asked at rest, when the condition must be false; may be absent
   // Only if the scenario slows this work down: how far it is. Each new answer restarts the time in
   // which the nodes must come to rest.
   Find find_slowed_step = {};
@@ -252,8 +250,6 @@ struct System {
   // together exceed what the system promises to survive.
   std::function<void(Scenario& drawn)> keep_contract = {};
 
-  // -- For strict runs.
-  Needs needs = {};  // has no effect
   std::vector<Allowance> allowances = {};
   std::vector<Duty> duties = {};
   std::optional<Restorable> restorable = {};

@@ -108,33 +108,6 @@ TEST(Connection, AnswersAClientThatHasFinishedWriting) {
   EXPECT_TRUE(server.connection.expired());
 }
 
-TEST(Clients, TheOneWithTheMostUnreadAnswersIsDisconnectedWhenTheOthersHaveTooMany) {
-  std::vector<std::string> told;
-  const auto clients =
-      std::make_shared<Clients>(Clients::Limits{.unread_bytes = 100},
-                                [&](const Notice& notice) { told.push_back(notice.text); });
-  std::vector<int> disconnected;
-  std::vector<std::unique_ptr<ClientPlace>> places;
-  for (int client = 0; client < 4; ++client) {
-    places.push_back(clients->admit());
-    places.back()->on_overflow([&disconnected, client] { disconnected.push_back(client); });
-  }
-  places[0]->set_unread(1'000);
-  places[1]->set_unread(60);
-  places[2]->set_unread(40);
-  EXPECT_TRUE(disconnected.empty()) << "one long answer is always possible";
-  places[3]->set_unread(1);
-  EXPECT_EQ(disconnected, std::vector<int>{0});
-  places[3]->set_unread(90);
-  EXPECT_EQ(disconnected, std::vector<int>{0}) << "the others have 100";
-  places[2].reset();
-  places[1]->set_unread(100);
-  EXPECT_EQ(disconnected, std::vector<int>{0});
-  places[0]->set_unread(11);
-  EXPECT_EQ(disconnected, (std::vector<int>{0, 1}));
-  EXPECT_EQ(told.size(), 1U) << "one line for many clients";
-}
-
 TEST(Clients, MoreThanTheLimitAreRefusedWithOneLine) {
   std::vector<std::string> told;
   const auto clients =

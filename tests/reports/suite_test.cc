@@ -58,11 +58,11 @@ TEST(Suite, LacksARequiredProbeOnlyWhenEnoughSeedsRan) {
   std::string results;
   for (std::uint64_t seed = 1; seed < kProbesRequiredFrom; ++seed) results += result_line(seed);
   const SuiteSummary few = summarize(results, options);
-  EXPECT_FALSE(few.lacks_probes());
+  EXPECT_TRUE(few.lacking_probes().empty());
   EXPECT_THAT(suite_table(few), Not(HasSubstr("required probe")));
 
   const SuiteSummary enough = summarize(results + result_line(kProbesRequiredFrom), options);
-  EXPECT_TRUE(enough.lacks_probes());
+  EXPECT_FALSE(enough.lacking_probes().empty());
   EXPECT_THAT(suite_table(enough), HasSubstr("required probe raft.zzz was never reached"));
   EXPECT_THAT(suite_table(enough), Not(HasSubstr("required probe log.a ")));
 }

@@ -10,34 +10,6 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using ::testing::HasSubstr;
 
-TEST(FailureBlock, IsTheViolationInOneSentenceAndTheReplayCommand) {
-  const Failure failure{.verdict = SeedVerdict::kViolation,
-                        .property = "linearizability",
-                        .key = "orders/42",
-                        .scenario = "kv5-partition",
-                        .seed = "0x5f3c9a",
-                        .sentence = "get by c1 at 12.050 s returned 5 (stale read)",
-                        .shrunk = "4123 ops/11 faults -> 2 ops/1 fault",
-                        .replay = "plumbline replay out/runs/kv5-0x5f3c9a/run.json",
-                        .report = "out/runs/kv5-0x5f3c9a/report.html"};
-  EXPECT_EQ(failure_block(failure),
-            "VIOLATION linearizability  key=orders/42  scenario=kv5-partition  seed=0x5f3c9a\n"
-            "  get by c1 at 12.050 s returned 5 (stale read)\n"
-            "  shrunk 4123 ops/11 faults -> 2 ops/1 fault\n"
-            "  replay:  plumbline replay out/runs/kv5-0x5f3c9a/run.json\n"
-            "  report:  out/runs/kv5-0x5f3c9a/report.html\n");
-}
-
-TEST(FailureBlock, LeavesOutWhatIsNotKnownAndDisarmsValues) {
-  const Failure failure{.verdict = SeedVerdict::kCrash,
-                        .key = "\x1b]0;x\a",
-                        .seed = "0x1",
-                        .replay = "plumbline replay x"};
-  EXPECT_EQ(failure_block(failure),
-            "CRASH  key=\\x1b]0;x\\x07  seed=0x1\n  replay:  plumbline replay x\n");
-  EXPECT_THAT(failure_block(failure, true), HasSubstr("\x1b[1;31mCRASH\x1b[0m"));
-}
-
 TEST(Progress, PlainSaysALineEveryTenPercent) {
   Progress progress(ProgressStyle::kPlain, 1000);
   std::string out;

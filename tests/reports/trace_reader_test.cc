@@ -70,19 +70,5 @@ TEST(TraceReader, RefusesWhatIsNoTrace) {
   EXPECT_THAT(newer.problem().text(), HasSubstr("version 2"));
 }
 
-TEST(TraceReader, TheStoryIsALinePerRecordOfTheWindowWithBothEnds) {
-  std::vector<std::string> records;
-  for (int second = 1; second <= 5; ++second) {
-    records.push_back(trace_record({.time_ns = second * 1'000'000'000LL,
-                                    .kind = 1,
-                                    .node = 1,
-                                    .numbers = {2, 0x1122334455667788, 3, 17}}));
-  }
-  const auto trace = parse_trace(trace_file(records), "t");
-  EXPECT_THAT(story(trace.value(), {2'000'000'000, 3'000'000'000}),
-              ElementsAre("    2.000000  n1.0    sends append to n2 (3, 17)",
-                          "    3.000000  n1.0    sends append to n2 (3, 17)"));
-}
-
 }  // namespace
 }  // namespace plumbline::reports

@@ -36,9 +36,6 @@ TEST(PacedFaults, AreValidAndHaveEachKind) {
     std::set<FaultKind> seen;
     for (const Fault& fault : drawn.faults) seen.insert(fault.kind);
     ASSERT_EQ(seen.size(), kinds.size()) << seed;
-    Scenario fitted = without_faults(nodes);
-    fitted.faults = draw_episodes(fitted, kinds, true, seed);
-    ASSERT_EQ(problem_of(fitted), "") << seed;
   }
 }
 

@@ -101,7 +101,6 @@ TEST_F(StrictRuns, AFaultExcusesRefusalsUntilTheSystemHasSettled) {
 
 TEST_F(StrictRuns, AFaultOnAnyNodeExcusesARefusalThatClaimsNoFact) {
   answer_in_the_sixth_second(marks::Answer::kFailed, "busy", {{why::kBacklog, "busy"}});
-  system.needs = {.each = {NodeId(1)}, .dispensable = 1};  // has no effect
   scenario.faults = {fault(1, FaultKind::kPause, seconds(4), seconds(2), {3})};
   EXPECT_EQ(result().verdict, RunVerdict::kPass);
   scenario.faults = {};
@@ -281,9 +280,6 @@ TEST_F(StrictRuns, ADutyIsJudgedOnlyAtRest) {
   EXPECT_EQ(result().verdict, RunVerdict::kPass);
   system.duties = {{"a chore", until(seconds(60))}};
   EXPECT_EQ(result().property, "work-is-done");
-  system.duties = {{"a chore", {}, until(seconds(1))}};
-  each_second = [](World&, Hoarder&) { marks::begin_job("to free space", why::kDiskFull); };
-  EXPECT_EQ(result().verdict, RunVerdict::kPass);
 }
 
 TEST_F(StrictRuns, SlowedWorkGetsMoreTimeOnlyWhileItAdvances) {
@@ -297,7 +293,7 @@ TEST_F(StrictRuns, SlowedWorkGetsMoreTimeOnlyWhileItAdvances) {
   const auto step = [&](SimCluster& cluster, NodeId) {
     return std::to_string(second(cluster) % steps);
   };
-  system.duties = {{"a chore", undone, {}, step}};
+  system.duties = {{"a chore", undone, step}};
   EXPECT_EQ(result().verdict, RunVerdict::kPass);
   steps = 3;  // in a circle
   EXPECT_EQ(result().property, "work-is-done");

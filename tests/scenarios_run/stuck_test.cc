@@ -7,10 +7,9 @@
 namespace plumbline::scenarios {
 namespace {
 
-TEST(Stuck, NodesNumbersAndConsequencesDoNotCount) {
-  EXPECT_EQ(stuck_in("; in group 4; n2 has applied 7, not 19; n3 has applied 8, not 19"),
-            "a node has applied N, not N");
-  EXPECT_EQ(stuck_in("; there is no leader; n12 is down: cannot read log/0003"),
+TEST(Stuck, NodesAndNumbersDoNotCount) {
+  EXPECT_EQ(without_particulars("n2 has applied 7, not 19"), "a node has applied N, not N");
+  EXPECT_EQ(without_particulars("n12 is down: cannot read log/0003"),
             "a node is down: cannot read N");
 }
 

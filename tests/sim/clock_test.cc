@@ -20,17 +20,6 @@ TEST(MachineClock, RunsFastAndSlowByItsRate) {
   EXPECT_EQ(slow.instant({seconds(1'000).ns}).ns, seconds(999).ns);
 }
 
-TEST(MachineClock, StandsStillWhileFrozenAndGoesOnFromThere) {
-  MachineClock clock;
-  clock.set_up(0, {});
-  clock.boot({0}, seconds(7));
-  clock.freeze({100});
-  EXPECT_EQ(clock.instant({900}), clock.instant({100}));
-  EXPECT_EQ(clock.true_time({900}, clock.instant({900}) + nanoseconds(1)), TrueTime::never());
-  clock.unfreeze({1'000});
-  EXPECT_EQ(clock.instant({1'010}).ns, clock.instant({1'000}).ns + 10);
-}
-
 TEST(MachineClock, TheWallClockStepsAndFreezesAloneOnTheMonotonicOnesBack) {
   MachineClock clock;
   clock.set_up(0, {});
@@ -96,21 +85,6 @@ TEST(SimulatedClock, ASleeperFollowsItsNodesClock) {
   simulation.set_clock_rate(NodeId(1), 1'000'000);  // twice as fast, while it sleeps
   simulation.run_for(seconds(20));
   EXPECT_EQ(woken.ns, seconds(5).ns);
-}
-
-TEST(SimulatedClock, TimersOfAFrozenClockWaitUntilItGoesOn) {
-  Simulation simulation(Options{});
-  TrueTime woken;
-  add_started(simulation, 1, task([&](Yield& yield, World& world) {
-                world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
-                woken = simulation.now();
-              }));
-  simulation.freeze_clock(NodeId(1));
-  simulation.run_for(seconds(100));
-  EXPECT_EQ(woken, TrueTime{});
-  simulation.unfreeze_clock(NodeId(1));
-  simulation.run_for(seconds(100));
-  EXPECT_EQ(woken.ns, seconds(101).ns);
 }
 
 }  // namespace

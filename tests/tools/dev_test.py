@@ -51,14 +51,6 @@ class Dev(InProject):
         self.assertCountEqual(re.findall(r"^    (\w+)", result.stdout, re.M),
                               re.findall(r"^    (\w+)\)", choices, re.M))
 
-    def test_the_spellings_of_earlier_releases_do_the_same(self):
-        for former, today in (("test-debian", "test debian"), ("test-upgrade", "test upgrade"),
-                              ("mutants many", "measure mutants many"),
-                              ("figures all", "measure figures all")):
-            first, second = (self.call("./dev", *line.split()) for line in (former, today))
-            self.assertEqual((first.returncode, first.stderr), (2, second.stderr))
-            self.assertIn("./dev " + " ".join(today.split()[:2]), first.stderr)
-
     def test_the_short_help_has_the_daily_commands(self):
         self.assertEqual(" ".join(re.findall(r"^  (\w+)", self.call("./dev", "help").stdout, re.M)),
                          "sim cluster test build fmt bench measure packages plumbline plumbd "

@@ -18,9 +18,6 @@ namespace plumbline::etcd {
 // password enters the log, and signing in writes nothing.
 class AuthService {
  public:
-  // Deprecated: only the limit of open calls applies to those that wait for bcrypt.
-  static constexpr std::size_t kPasswordsMax = 256;
-
   // REQUIRES: all of them live as long as the node, as this does.
   AuthService(World& world, const replica::Group& group, Executor& executor, const Guard& guard,
               http2::Server& server, const AccountOptions& options);

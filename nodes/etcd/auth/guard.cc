@@ -127,7 +127,7 @@ http2::Metadata member_credentials(const access::Accounts& accounts) {
 
 bool are_member_credentials(const access::Accounts& accounts, const http2::Metadata& sent) {
   return !accounts.enabled() ||
-         access::are_equal_secrets(token_in(sent), token_in(member_credentials(accounts)));
+         are_equal_secrets(token_in(sent), token_in(member_credentials(accounts)));
 }
 
 GrpcStatus check_root(const replica::Group& group, BytesView origin) {

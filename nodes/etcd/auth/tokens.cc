@@ -89,7 +89,7 @@ std::optional<Tokens::Verified> Tokens::read(BytesView token) const {
   const BytesView text = token.substr(0, last);
   const std::optional<Bytes> signature = decode_base64(token.substr(last + 1));
   const bool is_signed =
-      signature && (access::are_equal_secrets(*signature, access::sign(key_, text)) ||
+      signature && (are_equal_secrets(*signature, access::sign(key_, text)) ||
                     (options_.signer && options_.signer->verify(text, *signature)));
   if (!is_signed) return std::nullopt;
   nlohmann::json claims = parse_json_text(decode_base64(text.substr(first + 1)).value_or(Bytes()));

@@ -14,13 +14,6 @@ bool comes_through_proxy(const http1::Request& request) {
   return !request.takes_chunks || has("via") || has("forwarded") || has("x-forwarded-for");
 }
 
-std::optional<Bytes> read_with_heartbeats(Yield& yield, World& world,
-                                          const std::shared_ptr<http2::ClientCall>& call,
-                                          http1::WriteBody& write) {
-  Heartbeats heartbeats(world);
-  return yield.run_steps([&] { return heartbeats.read_or_rest(yield, *call, write); });
-}
-
 std::optional<Bytes> Heartbeats::read_or_rest(Yield& yield, http2::ClientCall& call,
                                               http1::WriteBody& write) {
   constexpr Duration kSilenceMax = seconds(20);

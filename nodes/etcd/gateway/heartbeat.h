@@ -26,9 +26,4 @@ class Heartbeats {
   Instant due_ = Instant::never();
 };
 
-// The same on the caller's stack.
-std::optional<Bytes> read_with_heartbeats(Yield& yield, World& world,
-                                          const std::shared_ptr<http2::ClientCall>& call,
-                                          http1::WriteBody& write);
-
 }  // namespace plumbline::gateway

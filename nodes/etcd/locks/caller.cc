@@ -38,15 +38,6 @@ http2::Reply Caller::call(Yield& yield, const std::string& method, Bytes request
   return server_.call(yield, "/etcdserverpb." + method, std::move(request), options_);
 }
 
-void Caller::watch(Yield& yield, const std::vector<KeyRange>& ranges, std::int64_t after,
-                   const TakeEvent& take) {
-  begin_watch(yield, ranges, after);
-  yield.run_steps([&] {
-    follow_watch(yield, take);
-    return true;
-  });
-}
-
 void Caller::begin_watch(Yield& yield, const std::vector<KeyRange>& ranges, std::int64_t after) {
   http2::CallOptions options = options_;
   // Otherwise a member that is cut off would let its clients wait for ever.

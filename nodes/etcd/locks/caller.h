@@ -36,9 +36,7 @@ class Caller {
       std::function<bool(const etcdserverpb::ResponseHeader&, const etcdserverpb::Event&)>;
   // Passes the changes of these keys after a revision to `take`. Also returns when the client
   // leaves or the watch fails, so the caller must read the keys again in any case.
-  void watch(Yield& yield, const std::vector<KeyRange>& ranges, std::int64_t after,
-             const TakeEvent& take);
-  // The same in two parts. The second one rests between events, and does nothing without a watch.
+  // follow_watch() rests between events, and does nothing without a watch.
   void begin_watch(Yield& yield, const std::vector<KeyRange>& ranges, std::int64_t after);
   void follow_watch(Yield& yield, const TakeEvent& take);
 

@@ -246,12 +246,6 @@ Steps wait_in_steps(Caller& caller, const Bytes& name, std::int64_t lease, const
   return Waiter(caller, name, value, turn);
 }
 
-GrpcStatus wait_for_turn(Yield& yield, Caller& caller, const Bytes& name, std::int64_t lease,
-                         const Bytes* value, Turn& turn) {
-  Steps steps = wait_in_steps(caller, name, lease, value, turn);
-  return yield.run_steps([&] { return steps(yield); });
-}
-
 GrpcStatus change_value(Yield& yield, Caller& caller, const Entry& entry, const Bytes& value,
                         pb::TxnResponse& response) {
   pb::TxnRequest txn;
@@ -271,13 +265,6 @@ GrpcStatus remove_entry(Yield& yield, Caller& caller, const Entry& entry,
 GrpcStatus read_first(Yield& yield, Caller& caller, const Bytes& name,
                       pb::RangeResponse& response) {
   return caller.call(yield, "KV/Range", one_of(name, pb::RangeRequest::ASCEND), response);
-}
-
-GrpcStatus follow_first(Yield& yield, Caller& caller, const Bytes& name,
-                        const ReportFirst& report) {
-  Observer observer{caller, name,
-                    [&](Yield&, const auto& header, const auto& kv) { report(header, kv); }};
-  return yield.run_steps([&] { return observer(yield); });
 }
 
 Steps follow_in_steps(Caller& caller, const Bytes& name, ReportInStep report) {

@@ -23,11 +23,6 @@ struct Turn {
   etcdserverpb::ResponseHeader header;  // at whose revision the entry is the first
 };
 
-// Enters the queue, or continues with the entry that the lease has there, and suspends until that
-// is the first. Without a lease it grants one. `value` is nullptr for a lock.
-http2::GrpcStatus wait_for_turn(Yield& yield, Caller& caller, const Bytes& name, std::int64_t lease,
-                                const Bytes* value, Turn& turn);
-
 // Each does nothing, and `response` has not succeeded, if the entry is gone.
 http2::GrpcStatus change_value(Yield& yield, Caller& caller, const Entry& entry, const Bytes& value,
                                etcdserverpb::TxnResponse& response);
@@ -38,18 +33,17 @@ http2::GrpcStatus remove_entry(Yield& yield, Caller& caller, const Entry& entry,
 http2::GrpcStatus read_first(Yield& yield, Caller& caller, const Bytes& name,
                              etcdserverpb::RangeResponse& response);
 
-// Reports the first key, and again whenever that is another one or gets a value. Returns when the
-// client has left, or with an error.
-using ReportFirst =
-    std::function<void(const etcdserverpb::ResponseHeader&, const etcdserverpb::KeyValue&)>;
-http2::GrpcStatus follow_first(Yield& yield, Caller& caller, const Bytes& name,
-                               const ReportFirst& report);
-
-// The two functions that wait, in steps that rest (Yield::rest). REQUIRES: the arguments outlive
-// the result.
+// A call that waits, in steps that rest (Yield::rest). REQUIRES: the arguments from which it is
+// made outlive it.
 using Steps = UniqueFunction<http2::GrpcStatus(Yield&)>;
+
+// Enters the queue, or continues with the entry that the lease has there, and waits until that is
+// the first. Without a lease it grants one. `value` is nullptr for a lock.
 Steps wait_in_steps(Caller& caller, const Bytes& name, std::int64_t lease, const Bytes* value,
                     Turn& turn);
+
+// Reports the first key, and again whenever that is another one or gets a value. Ends when the
+// client has left, or with an error.
 using ReportInStep =
     std::function<void(Yield&, const etcdserverpb::ResponseHeader&, const etcdserverpb::KeyValue&)>;
 Steps follow_in_steps(Caller& caller, const Bytes& name, ReportInStep report);

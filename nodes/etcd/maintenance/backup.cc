@@ -23,11 +23,6 @@ bool send_blob(Yield& yield, http2::Call& call, backup::Place& place, Bytes blob
 
 }  // namespace
 
-Status send_backup(Yield& yield, World& world, machine::Snapshot& file, http2::Call& call) {
-  backup::Place own{world.clock};
-  return send_backup(yield, world, file, call, own);
-}
-
 Status send_backup(Yield& yield, World& world, machine::Snapshot& file, http2::Call& call,
                    backup::Place& place) {
   const std::uint64_t padding = (0 - file.bytes()) % FileHash::kBlockBytes;

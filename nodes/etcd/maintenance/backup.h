@@ -12,7 +12,6 @@ namespace plumbline::etcd {
 
 // Sends a file and its hash as the messages of Maintenance.Snapshot. Ends early, without an
 // error, when the call is over. Errors: those of the file.
-Status send_backup(Yield& yield, World& world, machine::Snapshot& file, http2::Call& call);
 Status send_backup(Yield& yield, World& world, machine::Snapshot& file, http2::Call& call,
                    backup::Place& place);
 

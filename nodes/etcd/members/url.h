@@ -30,7 +30,6 @@ bool share_an_address(const Urls& urls, const OtherUrls& others) {
   return false;
 }
 
-using plumbline::is_any_host;
 inline bool is_local_host(std::string_view host) { return is_loopback_host(host); }
 
 }  // namespace plumbline::etcd

@@ -5,8 +5,6 @@
 
 #include "nodes/base/why.h"
 #include "nodes/etcd/state/machine.h"
-#include "nodes/service/front/grpc_health.h"
-#include "nodes/service/raft_front/readiness.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -62,18 +60,6 @@ void add_health_route(http1::Server& http, replica::Group& group, const service:
     return http1::Response{
         .status = 503, .body = because(alarm.value_or(why::kHindered), "{\"health\":\"false\"}\n")};
   });
-}
-
-Health::Health(World& world, replica::Group& group, Executor& /*executor*/, http2::Server& grpc)
-    : group_(group) {
-  for (const service::Check& check : state_checks(group)) probes_.add(check);
-  service::add_raft_checks(probes_, world, group, kErrorPrefix);
-  service::add_grpc_health(world, grpc, probes_, service::ServerHealth::kAlwaysServing);
-}
-
-void Health::add_routes(http1::Server& http) {
-  add_health_route(http, group_, probes_);
-  probes_.add_routes(http);
 }
 
 }  // namespace plumbline::etcd

@@ -16,7 +16,7 @@ namespace {
 // Their file descriptors are among those that the process keeps for itself.
 constexpr std::uint64_t kScrapersMax = 64;
 
-void report_counts(const LiveState::Counts& counts, MetricsText& text) {
+void report_counts(const LiveState::Counts& counts, service::MetricsText& text) {
   text.counter("etcd_mvcc_put_total", "Puts that were applied.").add(counts.puts);
   text.counter("etcd_mvcc_delete_total", "Keys that were deleted.").add(counts.deletes);
   text.counter("etcd_server_slow_apply_total", "Commands that took more than 100 ms to apply.")
@@ -51,20 +51,8 @@ Monitor::Monitor(std::shared_ptr<service::RaftFront> front, replica::Group& grou
       scrapers_(std::make_shared<Clients>(Clients::Limits{.connections = kScrapersMax},
                                           group.options().notice)) {
   front_->check_forwarding(executor);
-  front_->add_metrics([this](MetricsText& text) { report(text); });
+  front_->add_metrics([this](service::MetricsText& text) { report(text); });
   add_own_routes(front_->http());
-}
-
-Monitor::Monitor(World& world, replica::Group& group, Executor& executor,
-                 const WatchService& watches, http2::Server& grpc, const Options& options)
-    : Monitor(make_front(world, group, options), group, executor, watches, options) {
-  service::add_grpc_health(world, grpc, front_->probes(), service::ServerHealth::kAlwaysServing);
-  traffic().count_calls(grpc);
-}
-
-void Monitor::add_routes(http1::Server& http) {
-  add_own_routes(http);
-  front_->add_routes(http);
 }
 
 void Monitor::add_own_routes(http1::Server& http) {
@@ -85,7 +73,7 @@ void Monitor::serve_at(std::unique_ptr<Listener> listener) {
   front_->serve_at(std::move(listener), scrapers_, &port);
 }
 
-void Monitor::report(MetricsText& text) const {
+void Monitor::report(service::MetricsText& text) const {
   text.gauge("etcd_server_version", "The version of etcd whose API this member has.")
       .add(1, "server_version=\"" + options_.maintenance.etcd_version + '"');
   const std::string version = options_.maintenance.cluster_version();
@@ -101,7 +89,7 @@ void Monitor::report(MetricsText& text) const {
   if (options_.report_process) options_.report_process(text);
 }
 
-void Monitor::report_raft(MetricsText& text) const {
+void Monitor::report_raft(service::MetricsText& text) const {
   wire::Status status;
   group_.describe(status);
   const auto add = [&](const char* name, const char* help, std::uint64_t value) {
@@ -120,7 +108,7 @@ void Monitor::report_raft(MetricsText& text) const {
   }
 }
 
-void Monitor::report_space(MetricsText& text) const {
+void Monitor::report_space(service::MetricsText& text) const {
   const std::uint64_t bytes = group_.state().bytes();
   const Space::Sizes sizes = space_ != nullptr
                                  ? space_->sizes()
@@ -136,7 +124,7 @@ void Monitor::report_space(MetricsText& text) const {
   text.gauge("etcd_server_quota_backend_bytes", "The size at which writes stop.").add(sizes.limit);
 }
 
-void Monitor::report_store(MetricsText& text) const {
+void Monitor::report_store(service::MetricsText& text) const {
   const auto& machine = machine_of(group_);
   if (machine.live() != nullptr) report_counts(machine.live()->counts, text);
   text.gauge("plumbline_rocksdb_durable_index", "The last index that RocksDB has made durable.")

@@ -8,11 +8,11 @@
 #include "nodes/etcd/executor.h"
 #include "nodes/etcd/maintenance/space.h"
 #include "nodes/etcd/monitor/health.h"
-#include "nodes/etcd/monitor/metrics_text.h"
 #include "nodes/etcd/monitor/traffic.h"
 #include "nodes/etcd/options.h"
 #include "nodes/etcd/watch/watch_service.h"
 #include "nodes/replica/group.h"
+#include "nodes/service/front/metrics_text.h"
 #include "nodes/service/raft_front/raft_front.h"
 #include "nodes/world/world.h"
 
@@ -28,24 +28,18 @@ class Monitor {
   // REQUIRES: all of them live as long as the node, as this does.
   Monitor(std::shared_ptr<service::RaftFront> front, replica::Group& group, Executor& executor,
           const WatchService& watches, const Options& options);
-  // For a program that has servers of its own: adds health checks to `grpc`, and counts its calls.
-  Monitor(World& world, replica::Group& group, Executor& executor, const WatchService& watches,
-          http2::Server& grpc, const Options& options);
 
-  // Adds probes and metrics to a further server.
-  void add_routes(http1::Server& http);
   // Serves them, and no keys, at a further address. REQUIRES: the log is recovered.
   void serve_at(std::unique_ptr<Listener> listener);
   // Without this, all space counts as in use. REQUIRES: it lives as long as the node.
   void follow(Space& space) { space_ = &space; }
-  Traffic& traffic() { return front_->traffic(); }
 
  private:
   void add_own_routes(http1::Server& http);
-  void report(MetricsText& text) const;
-  void report_raft(MetricsText& text) const;
-  void report_space(MetricsText& text) const;
-  void report_store(MetricsText& text) const;
+  void report(service::MetricsText& text) const;
+  void report_raft(service::MetricsText& text) const;
+  void report_space(service::MetricsText& text) const;
+  void report_store(service::MetricsText& text) const;
 
   const std::shared_ptr<service::RaftFront> front_;
   replica::Group& group_;

@@ -24,7 +24,7 @@ std::string labels_of_method(const std::string& method) {
          method.substr(1, slash - 1) + "\",grpc_type=\"" + shape_of_method(method) + '"';
 }
 
-std::uint64_t failed_writes(const Traffic::Methods& methods) {
+std::uint64_t failed_writes(const service::Traffic::Methods& methods) {
   using enum http2::GrpcCode;
   std::uint64_t failed = 0;
   for (const char* const name : {"KV/Put", "KV/DeleteRange", "KV/Txn", "KV/Compact",
@@ -38,15 +38,15 @@ std::uint64_t failed_writes(const Traffic::Methods& methods) {
   return failed;
 }
 
-std::uint64_t answered_calls(const Traffic::Methods& methods, const std::string& name) {
+std::uint64_t answered_calls(const service::Traffic::Methods& methods, const std::string& name) {
   const auto calls = methods.find("/etcdserverpb.KV/" + name);
   return calls == methods.end() ? 0 : calls->second.ended_with(0);
 }
 
 }  // namespace
 
-void report_traffic(const Traffic& traffic, MetricsText& text) {
-  const Traffic::Methods& methods = traffic.grpc_methods();
+void report_traffic(const service::Traffic& traffic, service::MetricsText& text) {
+  const service::Traffic::Methods& methods = traffic.grpc_methods();
   text.counter("etcd_network_client_grpc_received_bytes_total", "Bytes from clients.")
       .add(traffic.connections().received_bytes);
   text.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes to clients.")

@@ -1,13 +1,11 @@
 #pragma once
 
-#include "nodes/etcd/monitor/metrics_text.h"
+#include "nodes/service/front/metrics_text.h"
 #include "nodes/service/front/traffic.h"
 
 namespace plumbline::etcd {
 
-using Traffic = service::Traffic;
-
 // Reports the bytes and gRPC calls of clients under etcd's names.
-void report_traffic(const Traffic& traffic, MetricsText& text);
+void report_traffic(const service::Traffic& traffic, service::MetricsText& text);
 
 }  // namespace plumbline::etcd

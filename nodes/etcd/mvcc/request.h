@@ -12,9 +12,6 @@
 // the numbers that clients send, which need not exist.
 namespace plumbline::mvcc {
 
-using plumbline::KeyRange;
-using plumbline::LeaseId;
-
 // As clients see it.
 constexpr std::int64_t number_of(Revision revision) {
   return static_cast<std::int64_t>(revision.value);

@@ -23,6 +23,4 @@ bool is_password_of(BytesView password, const Bytes& hash);
 // HMAC with SHA-256.
 Bytes sign(BytesView key, BytesView text);
 
-using plumbline::are_equal_secrets;
-
 }  // namespace plumbline::access

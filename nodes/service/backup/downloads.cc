@@ -16,15 +16,8 @@ http1::Response refuse(const std::string& why) {
 
 }  // namespace
 
-http1::Response Downloads::answer(const Begin& begin) {
-  return answer_at(places_.take(Yield::never(), std::function<void()>()), begin);
-}
-
 http1::Response Downloads::answer(Yield& yield, const http1::Request& request, const Begin& begin) {
-  return answer_at(places_.take(yield, request), begin);
-}
-
-http1::Response Downloads::answer_at(const std::shared_ptr<Place>& place, const Begin& begin) {
+  const std::shared_ptr<Place> place = places_.take(yield, request);
   if (!place) return refuse(because(why::kBackupLimit, Places::kRefusal));
   Result<AddPage> begun = begin();
   if (!begun) return refuse(begun.error().detail);

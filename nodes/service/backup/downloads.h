@@ -29,11 +29,8 @@ class Downloads {
 
   // Answers with 503 if `begin` fails, or too many backups run.
   http1::Response answer(Yield& yield, const http1::Request& request, const Begin& begin);
-  // The same for a backup that never loses its place.
-  http1::Response answer(const Begin& begin);
 
  private:
-  http1::Response answer_at(const std::shared_ptr<Place>& place, const Begin& begin);
   bool send(Yield& yield, const AddPage& add_page, http1::WriteBody write) const;
 
   World& world_;

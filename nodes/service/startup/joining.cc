@@ -168,7 +168,6 @@ class GroupJoin {
                        raft::GroupIdentity(status.group_identity()),
                        addresses_in(status, status.node()).for_nodes()};
     joined_.origin = status.origin();
-    joined_.has_leader = status.leader() != 0;
   }
 
   bool is_of_other_kind(const Probed& server) const {

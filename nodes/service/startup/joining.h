@@ -52,7 +52,6 @@ struct JoinRequest {
 struct Joined {
   std::optional<replica::AddressBook::Announcement> contact = {};  // the one that has answered
   wire::Origin origin = {};
-  bool has_leader = false;
   std::set<NodeId> learned = {};  // their addresses in the book are not from the operator
   std::vector<replica::AddressBook::Announcement> others = {};  // that have answered too
 };

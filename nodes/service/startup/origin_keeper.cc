@@ -38,11 +38,6 @@ bool must_give_way(const wire::Origin& own, const raft::Configuration& members, 
   return is_unasked && stamp.leads && counts_receiver(stamp) && !has_had;
 }
 
-std::string describe_second_store(const wire::OriginFile& file, NodeId node,
-                                  const TakeAdvice& advised) {
-  return directory::describe_rival(file.older_store(), node, advised);
-}
-
 // The rival calls again only a moment after a start.
 OriginKeeper::OriginKeeper(World& world, wire::OriginFile file)
     : world_(world), file_(std::move(file)) {

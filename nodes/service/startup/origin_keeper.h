@@ -80,8 +80,4 @@ class OriginKeeper {
   bool is_removed_ = false;
 };
 
-// For the log of a node whose file names a rival.
-std::string describe_second_store(const wire::OriginFile& file, NodeId node,
-                                  const TakeAdvice& advised);
-
 }  // namespace plumbline::startup

@@ -21,9 +21,7 @@ class DataFiles {
   DataFiles(std::filesystem::path data, std::vector<std::string> patterns)
       : data_(std::move(data)), patterns_(std::move(patterns)) {}
 
-  // False if no file has data.
-  bool flip_bit(std::uint64_t draw) const { return flip_and_locate(draw).has_value(); }
-  // Both return the place, such as "byte 17 of wal/1".
+  // Both return the place, such as "byte 17 of wal/1", or nothing if no file has data.
   std::optional<std::string> flip_and_locate(std::uint64_t draw) const;
   std::optional<std::string> truncate(std::uint64_t draw, std::uint64_t bytes) const;
   // The file that one of them has damaged last.

@@ -29,7 +29,6 @@ class ClientPipes {
   std::optional<std::string> receive(Yield& yield, Tasks& tasks, Instant deadline);
   // What has arrived of the next line.
   const std::string& unfinished() const { return received_; }
-  ProcessTree& process() { return *process_; }
 
  private:
   ClientPipes(real::EventLoop& loop, int output) : output_(loop.context(), output) {}

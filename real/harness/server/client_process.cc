@@ -65,12 +65,6 @@ ClientProcess::ClientProcess(const ServerFile& file, const std::string& folder,
   clients_.all.emplace(id, this);
 }
 
-ClientProcess::ClientProcess(const ServerFile& file, const std::string& folder,
-                             scenarios::ClientContext context)
-    : ClientProcess(file, folder, context,
-                    context.servers[(context.slot.id - 1) % context.servers.size()].node,
-                    context.slot.id) {}
-
 ClientProcess::~ClientProcess() {
   std::erase_if(clients_.all, [this](const auto& one) { return one.second == this; });
 }

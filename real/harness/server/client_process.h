@@ -42,9 +42,6 @@ class ClientProcess {
   // Standard error goes to the client's log in `folder`.
   ClientProcess(const ServerFile& file, const std::string& folder, scenarios::ClientContext context,
                 NodeId node, std::uint32_t id);
-  // For the client of the context, at the node whose turn it is.
-  ClientProcess(const ServerFile& file, const std::string& folder,
-                scenarios::ClientContext context);
   ~ClientProcess();
   ClientProcess(const ClientProcess&) = delete;
   ClientProcess& operator=(const ClientProcess&) = delete;

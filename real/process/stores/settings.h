@@ -1,6 +1,5 @@
 #pragma once
 
-#include <any>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -26,8 +25,7 @@ namespace plumbline::process {
 
 inline constexpr const char* kDefaultStore = "map";
 
-// The flags of a member of a Raft store, understood and checked. Some fields belong to one store,
-// because other programs set them by these names. A new store uses `store_options` instead.
+// The flags of a member of a Raft store, understood and checked. Some fields belong to one store.
 struct ReplicaSettings {
   std::string data;
   std::uint64_t cluster = 1;
@@ -54,8 +52,6 @@ struct ReplicaSettings {
   // Client addresses without TLS, although the node has a certificate for clients.
   std::vector<Address> plain_client_addresses;
   bool insecure = false;
-  // What the command of a store passes to its Driver.
-  std::any store_options;
   std::optional<std::uint64_t> memory_mib_max = {};  // absent: it follows the machine
   std::optional<Joining> joining = {};
   BootstrapFlags bootstrap = {};

@@ -28,11 +28,6 @@ class ControllerLoop : public ChoosingLoop {
   std::string cache_name() const;
   std::vector<std::string> all_keys() const;
 
-  using ChoosingLoop::draw;
-  // Deprecated.
-  std::uint64_t draw(const char* purpose, std::uint64_t n, std::uint64_t bound) {
-    return context_.random.below(key_for(purpose, n), bound);
-  }
   bool draw_read(std::uint64_t n);
   // A unique number whose value is as long as the scenario asks.
   std::int64_t padded_value(std::uint64_t n) const;

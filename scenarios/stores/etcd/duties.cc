@@ -40,9 +40,7 @@ Finding find_false_alarm(SimCluster& cluster, NodeId /*node*/, replica::Group& g
 
 std::vector<Duty> mvcc_duties() {
   std::vector<Duty> all = {
-      {"a sweep follows a compaction",
-       in_each_group(find_compacted_changes),
-       {},
+      {"a sweep follows a compaction", in_each_group(find_compacted_changes),
        in_each_group(find_slowed_sweep)},
       {"a member publishes its URLs", in_each_group(find_unpublished_member)},
       {"an alarm needs a quota, or different states", in_each_group(find_false_alarm)},

@@ -13,10 +13,6 @@ using Finding = std::optional<std::string>;
 
 // Asks `find` about each running group that a node has from its start. Other nodes have none.
 Duty::Find in_each_group(Finding (*find)(SimCluster&, NodeId, replica::Group&));
-[[deprecated("ask Excuses::may_lack_space() about a time")]] inline bool may_have_been_full(
-    const SimCluster& cluster, NodeId node) {
-  return cluster.excuses().may_lack_space(node, {}, cluster.now());
-}
 // About a full node at rest: whether the capacity of its disk is enough for so much data.
 Finding find_unfreed_space(SimCluster& cluster, NodeId node, std::uint64_t data_bytes);
 

@@ -34,7 +34,6 @@ class RaftCluster : public SimCluster, public Group {
   replica::ReplicaOptions options_of(NodeId node) const;
   // The replica that runs on a node and has recovered; nullptr while there is none.
   const replica::Replica* replica_on(NodeId node) const;
-  const MakeReplica& replica_maker() const { return make_replica_; }
   // Whether the group counts the node among its members, under the identity that it has now.
   bool is_member(NodeId node) const;
   // How often the disk was changed under the node's present identity; a wipe is more than once.

@@ -34,7 +34,6 @@ std::shared_ptr<const Reasons> with_shared_reasons(Reasons own = {});
 // Predicates for the answers of single stores.
 bool was_disk_full(const Refused& refused);
 bool was_unavailable(const Refused& refused);
-inline bool has_lacked_nodes(const Refused& refused) { return was_unavailable(refused); }
 
 // For Reasons::has_model. These workloads compare each declined request with their own models. In
 // the others, only why::kByModel and these reasons reach a checker or a referee.

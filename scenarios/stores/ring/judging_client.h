@@ -38,8 +38,6 @@ class JudgingClient : public ChoosingLoop {
   // One operation. A server has been chosen for it.
   virtual void act(Yield& yield) = 0;
 
-  // Deprecated.
-  std::uint64_t draw(std::uint64_t bound) { return below(bound); }
   // Differs for each client, and after each of its restarts.
   std::string own_name() const;
   const Server& server() const { return servers_[chosen_]; }

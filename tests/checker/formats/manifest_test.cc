@@ -61,9 +61,6 @@ TEST(Manifest, EveryWayToBeWrong) {
     ASSERT_FALSE(rows.ok()) << problem;
     EXPECT_EQ(rows.problem().text(), problem);
   }
-  EXPECT_EQ(read_manifest_file("/nowhere/M").problem().text(),
-            "/nowhere/M: cannot be opened: No such file or directory");
-  EXPECT_EQ(read_manifest_file("/tmp").problem().text(), "/tmp: cannot be read");
 }
 
 }  // namespace

@@ -75,11 +75,19 @@ TEST(Checks, CommittedOffsetMayPassOnlyPolledMessages) {
   checker::History history;
   history.operations = {
       *answered("kafka", Function::kSend, {7}, R"({"type":"send_ok","offset":5})")};
-  EXPECT_FALSE(check_committed(history, "1", 5));
-  EXPECT_TRUE(check_committed(history, "1", 6));
+  const auto passes_over = [&history](std::int64_t committed) {
+    checker::History listed = history;
+    checker::Operation& list = listed.operations.emplace_back();
+    list.set_own_name("list_committed_offsets");
+    list.outcome = Outcome::kOk;
+    list.results = {Value(Value::List{"1", committed})};
+    return checker::check_committed_offsets(listed).has_value();
+  };
+  EXPECT_FALSE(passes_over(5));
+  EXPECT_TRUE(passes_over(6));
   history.operations.push_back(
       *answered("kafka", Function::kPoll, {0}, R"({"type":"poll_ok","msgs":{"1":[[5,7]]}})"));
-  EXPECT_FALSE(check_committed(history, "1", 6));
+  EXPECT_FALSE(passes_over(6));
 }
 
 TEST(Setup, TopologiesHaveTheirShapes) {

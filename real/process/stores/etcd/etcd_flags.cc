@@ -267,9 +267,6 @@ void add_flags(CLI::App& command, EtcdFlags& flags) {
   add_etcd_member_flags(command, flags);
   add_etcd_limit_flags(command, flags);
   add_log_flags(command);
-  command.get_option("--log-level")->each([&flags](const std::string& given) {
-    flags.log_level = given;
-  });
   for (const char* const name : {"--log-level", "--log-format"}) {
     CLI::Option& option = *command.get_option(name);
     const std::string variable = etcd_variable_of(name);

@@ -33,7 +33,6 @@ struct EtcdFlags {
   std::string grpc_keepalive_interval = "60s";
   std::string grpc_keepalive_timeout = "20s";
   std::string watch_progress_interval = "10m";
-  std::string log_level = "info";
   std::string listen_client_http_urls = {};
   bool enable_grpc_gateway = true;
   std::size_t max_learners = 1;

@@ -9,16 +9,12 @@
 // The conventions of Go, in which scripts write the flags of etcd.
 namespace plumbline::process {
 
-using plumbline::parse_go_duration;
-
 // A command line in the form that CLI11 reads. An option of etcd may be written with one dash, with
 // an empty value after "=", and several times, of which the last one counts.
 class GoArguments {
  public:
   // REQUIRES: `command` has all its options.
   GoArguments(CLI::App& command, const std::vector<std::string>& given);
-  GoArguments(CLI::App& command, int argc, char** argv)
-      : GoArguments(command, std::vector<std::string>(argv, argv + argc)) {}
   GoArguments(const GoArguments&) = delete;
   GoArguments& operator=(const GoArguments&) = delete;
 

@@ -140,7 +140,7 @@ bool verify_jwt(const JwtAlgorithm& algorithm, const JwtKey& key, BytesView text
                 BytesView signature) {
   if (algorithm.family == "HS") {
     const std::optional<Bytes> own = sign_jwt(algorithm, key, text);
-    return own && access::are_equal_secrets(*own, signature);
+    return own && are_equal_secrets(*own, signature);
   }
   const Bytes bytes =
       algorithm.family == "ES" ? der_of(signature, algorithm.number_bytes()) : Bytes(signature);

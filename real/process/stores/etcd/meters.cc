@@ -5,7 +5,7 @@
 
 namespace plumbline::process {
 
-void report_as_etcd(const real::Meters& meters, etcd::MetricsText& text) {
+void report_as_etcd(const real::Meters& meters, service::MetricsText& text) {
   text.counter("etcd_network_peer_received_bytes_total", "Bytes of Raft from another node.");
   for (const auto& [node, peer] : meters.peers()) {
     text.add(peer.received_bytes, "From=\"" + std::to_string(node.value) + '"');
@@ -28,7 +28,7 @@ void report_as_etcd(const real::Meters& meters, etcd::MetricsText& text) {
 }
 
 void report_pings_as_etcd(const real::Meters& meters, const std::set<NodeId>& members,
-                          etcd::MetricsText& text) {
+                          service::MetricsText& text) {
   std::map<std::string, const real::Meters::Peer*> peers;
   for (const auto& [node, peer] : meters.peers()) {
     if (members.contains(node)) peers[service::label("To", std::to_string(node.value))] = &peer;

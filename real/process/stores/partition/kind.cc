@@ -1,4 +1,5 @@
 #include "real/process/stores/partition/kind.h"
+#include "nodes/partition/survey/survey.h"
 
 #include <utility>
 
@@ -8,7 +9,6 @@
 #include "real/process/console_flags.h"
 #include "real/process/replica_process.h"
 #include "real/process/stores/partition/partition_flags.h"
-#include "real/process/stores/partition/survey.h"
 
 namespace plumbline::process {
 namespace {
@@ -49,7 +49,7 @@ const StoreKind kPartitionKind{
     .admin_secret = [](const ReplicaSettings& all) { return all.partition.token; },
     .make_driver = make_driver<PartitionDriver>,
     .restore = restore_partitions,
-    .engine = {.survey = survey_partitions, .has_many_groups = true},
+    .engine = {.survey = partition::survey_partitions, .has_many_groups = true},
     .more_start_flags = " --listen-control HOST:PORT",
 };
 

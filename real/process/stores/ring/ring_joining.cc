@@ -218,7 +218,7 @@ Result<std::string> ask_for_place(const RingFlags& flags, const Address& own) {
     if (reply.status == 403 || reply.status == 409) return invalid(ring::message_in(reply));
     return invalid(text_of(server) + " is no node of `plumbd ring`; correct --join-to");
   };
-  const Duration patience = flags.bootstrap.waits() ? startup::kWithoutEnd : kJoinPatience;
+  const Duration patience = flags.bootstrap.waits() ? startup::kWithoutEnd : startup::kJoinPatience;
   ServeMeanwhile serve;
   if (flags.bootstrap.waits()) serve = std::bind_front(serve_while_waiting, std::cref(flags));
   const Status asked = ask_store(*contacts, options.tls, listens, patience, attempt, serve);

@@ -18,8 +18,6 @@ class JudgingLoop : public StoreLoop {
  protected:
   // As below(), for revisions and counts, which are signed.
   std::int64_t roll(std::uint64_t bound) { return static_cast<std::int64_t>(below(bound)); }
-  // Deprecated.
-  void pause(Yield& yield, Duration length) { sleep(yield, length); }
 
   // Recorded calls begin at this server, and the calls below ask no other.
   const Server& server() { return store_.client().server(); }

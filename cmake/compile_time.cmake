@@ -3,15 +3,15 @@
 # Stores and seeded runs spend little time in these targets. They are still optimised a little,
 # because the linker may take their copy of a template for the whole program.
 set(cold_targets
-  plumbline plumbd plumbctl plumbline_reports checker_explain checker_verdict
-  scenarios_cli scenarios_explore scenarios_nemesis scenarios_run scenarios_spec scenarios_system
-  scenarios_testbed scenarios_map scenarios_mvcc scenarios_controller scenarios_ring
-  scenarios_mvcc_referee scenarios_partition scenarios_procedures scenarios_programs
-  scenarios_repairs
-  reports_story real_browse nodes_diagnosis nodes_startup
-  nodes_controller_survey nodes_etcd_survey nodes_map_survey nodes_partition_survey
-  real_command_line real_console real_harness real_process nodes_discovery nodes_salvage
-  network_etcd_admin network_etcd_auth network_etcd_cluster network_etcd_election network_etcd_lock)
+  plumbline plumbd plumbctl plumbline_reports checker_explain checker_verdict scenarios_cli
+  scenarios_campaign scenarios_explain scenarios_swarm scenarios_nemesis scenarios_run
+  scenarios_spec scenarios_system scenarios_testbed scenarios_map scenarios_mvcc
+  scenarios_controller scenarios_ring scenarios_mvcc_referee scenarios_partition
+  scenarios_procedures scenarios_maelstrom scenarios_subjects scenarios_repairs reports_story
+  real_browse nodes_diagnosis nodes_startup nodes_controller_survey nodes_etcd_survey
+  nodes_map_survey nodes_partition_survey real_command_line real_console scenarios_processes
+  scenarios_launch scenarios_script real_plumbd nodes_discovery nodes_salvage network_etcd_admin
+  network_etcd_auth network_etcd_cluster network_etcd_election network_etcd_lock)
 
 # These are compiled as two units, so that a change of one file waits for half of them.
 set(large_targets nodes_etcd plumbline_reports)
@@ -64,7 +64,7 @@ function(use_precompiled_header target)
   list(FILTER options INCLUDE REGEX "^-O|^-fsanitize=")
   list(REMOVE_DUPLICATES options)
   set(has_replica 0)
-  set(with_replica "nodes_(replica|etcd|controller|partition)|real_(process|partition)")
+  set(with_replica "nodes_(replica|etcd|controller|partition)|real_(plumbd|partition)")
   string(APPEND with_replica "|scenarios_(raft|map|mvcc)")
   # The quick build has too few units to pay for a second header.
   if(";${linked};" MATCHES ";(${with_replica});" OR (PLUMBLINE_QUICK AND options STREQUAL "-O0"))

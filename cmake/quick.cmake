@@ -60,9 +60,9 @@ merge_modules(partition "nodes_(partition.*|pipeline|placement|planner|state_sto
 # The checkers share a namespace, in which their local names would collide, and so do most
 # scenarios. Each unit therefore mixes them. `plumbd` needs none of these units.
 merge_modules(testbed1 checker_linear "scenarios_(spec|client|workload|system|nemesis)")
-merge_modules(testbed2 checker_history scenarios_run real_harness)
-merge_modules(testbed3 checker_formats scenarios_explore scenarios_model)
-merge_modules(testbed4 checker_txn scenarios_invariants scenarios_programs)
+merge_modules(testbed2 checker_history "scenarios_(run|processes|launch|script)")
+merge_modules(testbed3 checker_formats "scenarios_(campaign|explain|swarm|model)")
+merge_modules(testbed4 checker_txn "scenarios_(invariants|maelstrom|subjects)")
 merge_modules(testbed5 checker_mvcc "scenarios_mvcc.*")
 merge_modules(testbed6 checker_guarantees scenarios_raft scenarios_procedures scenarios_repairs)
 merge_modules(testbed7 plumbline_checker checker_namespaces scenarios_controller)

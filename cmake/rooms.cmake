@@ -121,7 +121,7 @@ function(plumbline_room name)
     # Under the sanitizers, optimising takes two thirds of the compile time. It pays only for what a
     # seeded run spends its time in.
     if(PLUMBLINE_SANITIZE MATCHES "address|undefined" AND CMAKE_CURRENT_SOURCE_DIR MATCHES
-       "^${plumbline_SOURCE_DIR}/(nodes|sim|network|scenarios/(invariants|run|client))(/|$)")
+       "^${plumbline_SOURCE_DIR}/(nodes|sim|network|scenarios/(stores/invariants|run|client))(/|$)")
       target_compile_options(${name} PRIVATE -O1)
     endif()
   else()

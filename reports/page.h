@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "reports/seed_verdict.h"
+#include "reports/campaign/seed_verdict.h"
 
 namespace plumbline::reports {
 

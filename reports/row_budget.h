@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 #include <vector>
-#include "reports/trace_reader.h"
+#include "reports/run/trace_reader.h"
 
 namespace plumbline::reports {
 

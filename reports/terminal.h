@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "reports/seed_verdict.h"
+#include "reports/campaign/seed_verdict.h"
 
 namespace plumbline::reports {
 

@@ -1,10 +1,6 @@
 plumbline_room(plumbline_sim DEPS nodes_base nodes_trace nodes_world nodes_fiber network_model
   sim_preemption)
-add_subdirectory(frames)
-add_subdirectory(preemption)
 add_subdirectory(stack)
-add_subdirectory(symbols)
 add_subdirectory(tripwire)
 add_subdirectory(rocksdb)
-add_subdirectory(supervisor)
-add_subdirectory(hosts)
+add_subdirectory(linux)

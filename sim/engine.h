@@ -5,11 +5,11 @@
 #include "sim/ledger.h"
 #include "nodes/base/keyed_random.h"
 #include "nodes/fiber/fiber.h"
-#include "sim/damage.h"
+#include "sim/disk/damage.h"
 #include "sim/event_queue.h"
 #include "sim/interception.h"
 #include "sim/settings.h"
-#include "sim/trace_recorder.h"
+#include "sim/trace/trace_recorder.h"
 
 namespace plumbline::sim {
 

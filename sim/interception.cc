@@ -5,7 +5,7 @@
 #include "sim/engine.h"
 #include "sim/machine.h"
 #include "sim/runtime.h"
-#include "sim/trace_details.h"
+#include "sim/trace/trace_details.h"
 
 namespace plumbline::sim {
 namespace {

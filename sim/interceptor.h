@@ -6,7 +6,7 @@
 
 #include "nodes/base/ids.h"
 #include "nodes/base/unique_function.h"
-#include "sim/preemption/preemption.h"
+#include "sim/linux/protocol/preemption/preemption.h"
 
 namespace plumbline::sim {
 

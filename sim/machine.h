@@ -9,9 +9,9 @@
 
 #include "sim/attempts.h"
 #include "sim/clock.h"
-#include "sim/crash_states.h"
-#include "sim/damage.h"
-#include "sim/disk_state.h"
+#include "sim/disk/crash_states.h"
+#include "sim/disk/damage.h"
+#include "sim/disk/disk_state.h"
 #include "sim/event_queue.h"
 #include "sim/world.h"
 

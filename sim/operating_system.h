@@ -4,7 +4,7 @@
 
 #include "nodes/base/unique_function.h"
 #include "nodes/world/world.h"
-#include "sim/preemption/preemption.h"
+#include "sim/linux/protocol/preemption/preemption.h"
 
 namespace plumbline::sim {
 

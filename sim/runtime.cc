@@ -1,9 +1,9 @@
 #include "sim/runtime.h"
 
 #include "nodes/world/memory_budget.h"
-#include "sim/connection_threads.h"
-#include "sim/disk.h"
-#include "sim/trace_details.h"
+#include "sim/disk/disk.h"
+#include "sim/net/connection_threads.h"
+#include "sim/trace/trace_details.h"
 #include "sim/workers.h"
 
 namespace plumbline::sim {

@@ -7,10 +7,10 @@
 #include "nodes/fiber/fiber.h"
 #include "nodes/trace/text_sink.h"
 #include "nodes/world/world.h"
-#include "sim/connections.h"
 #include "sim/engine.h"
 #include "sim/machine.h"
-#include "sim/net.h"
+#include "sim/net/connections.h"
+#include "sim/net/net.h"
 #include "sim/operating_system.h"
 
 namespace plumbline::sim {

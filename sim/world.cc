@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
-#include "sim/connections.h"
-#include "sim/disk.h"
+#include "sim/disk/disk.h"
 #include "sim/engine.h"
 #include "sim/machine.h"
-#include "sim/net.h"
+#include "sim/net/connections.h"
+#include "sim/net/net.h"
 #include "sim/runtime.h"
 #include "sim/simulated_code.h"
-#include "sim/trace_details.h"
+#include "sim/trace/trace_details.h"
 #include "sim/vitals.h"
 #include "sim/workers.h"
 

@@ -8,11 +8,11 @@
 
 #include "nodes/base/unique_function.h"
 #include "nodes/world/world.h"
-#include "sim/damage.h"
+#include "sim/disk/damage.h"
 #include "sim/event_queue.h"
 #include "sim/ledger.h"
 #include "sim/settings.h"
-#include "sim/trace_recorder.h"
+#include "sim/trace/trace_recorder.h"
 
 namespace plumbline::sim {
 

@@ -22,7 +22,8 @@ inline constexpr char kSnapshotConfiguration[] = "I9 a snapshot has the committe
 inline constexpr char kDurability[] = "I10 durability";
 // Replicas that have applied the same entries have the same state.
 inline constexpr char kEqualStates[] = "I11 equal states";
-// Without the other replicas and without further faults (scenarios/invariants/quorum_trial.h).
+// Without the other replicas and without further faults
+// (scenarios/stores/invariants/quorum_trial.h).
 inline constexpr char kQuorumCommits[] = "a quorum can commit";
 inline constexpr char kPreVotePredicts[] = "a pre-vote predicts the vote";
 // Voters do not defend a lease against a transfer, so the holder must have given the lease up.

@@ -7,9 +7,9 @@
 
 #include "reports/diagram/heartbeats.h"
 #include "reports/diagram/messages.h"
-#include "reports/operation_text.h"
-#include "reports/standstill.h"
-#include "reports/trace_lines.h"
+#include "reports/run/operation_text.h"
+#include "reports/run/standstill.h"
+#include "reports/run/trace_lines.h"
 
 namespace plumbline::reports {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "reports/run_files.h"
+#include "reports/run/run_files.h"
 
 namespace plumbline::reports {
 

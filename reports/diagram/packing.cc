@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "reports/json_fields.h"
-#include "reports/operation_text.h"
+#include "reports/run/operation_text.h"
 #include "reports/sha256.h"
 #include "reports/text.h"
 

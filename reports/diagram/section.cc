@@ -6,9 +6,9 @@
 
 #include "reports/diagram/packing.h"
 #include "reports/diagram/page_files.h"
+#include "reports/figures/timeline.h"
 #include "reports/page.h"
 #include "reports/text.h"
-#include "reports/timeline.h"
 
 namespace plumbline::reports {
 namespace {

@@ -5,9 +5,9 @@
 #include <set>
 
 #include "checker/history/text.h"
-#include "reports/operation_text.h"
+#include "reports/run/operation_text.h"
+#include "reports/run/trace_lines.h"
 #include "reports/text.h"
-#include "reports/trace_lines.h"
 
 namespace plumbline::reports {
 namespace {

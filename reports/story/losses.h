@@ -1,7 +1,7 @@
 #pragma once
 
+#include "reports/run/why.h"
 #include "reports/story/moments.h"
-#include "reports/why.h"
 
 namespace plumbline::reports {
 

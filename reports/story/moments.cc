@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "reports/operation_text.h"
+#include "reports/run/operation_text.h"
 
 namespace plumbline::reports {
 namespace {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "reports/run_files.h"
+#include "reports/run/run_files.h"
 
 namespace plumbline::reports {
 

@@ -8,7 +8,7 @@
 #include <tuple>
 
 #include "checker/guarantees/final_reads.h"
-#include "reports/standstill.h"
+#include "reports/run/standstill.h"
 #include "reports/story/losses.h"
 #include "reports/story/suspects.h"
 #include "reports/text.h"

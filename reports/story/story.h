@@ -3,8 +3,8 @@
 #include <cstddef>
 #include <vector>
 
+#include "reports/run/why.h"
 #include "reports/story/contrast.h"
-#include "reports/why.h"
 
 namespace plumbline::reports {
 

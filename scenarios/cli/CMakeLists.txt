@@ -8,13 +8,13 @@ list(FILTER own INCLUDE REGEX ${own_files})
 list(FILTER sources EXCLUDE REGEX ${own_files})
 find_package(SQLite3 REQUIRED)
 add_library(scenarios_cli STATIC ${sources})
-target_link_libraries(scenarios_cli PUBLIC plumbline_flags scenarios_run scenarios_explore
-  scenarios_system plumbline_reports real_harness real_command_line nodes_json
+target_link_libraries(scenarios_cli PUBLIC plumbline_flags scenarios_run scenarios_explain
+  scenarios_system plumbline_reports scenarios_processes real_command_line nodes_json
   PRIVATE SQLite::SQLite3)
 add_executable(plumbline ${own})
 target_link_libraries(plumbline PRIVATE plumbline_flags scenarios_cli scenarios_map scenarios_mvcc
   scenarios_controller scenarios_ring scenarios_partition scenarios_procedures scenarios_model
-  scenarios_programs scenarios_repairs scenarios_servers scenarios_commands scenarios_supervisor
+  scenarios_maelstrom scenarios_repairs scenarios_simulated_script scenarios_command sim_linux
   sim_tripwire sim_rocksdb ${CMAKE_DL_LIBS})
 plumbline_use_jemalloc(plumbline)
 # Otherwise the process of each seed looks up the functions of shared libraries again.

@@ -10,7 +10,7 @@
 
 #include "scenarios/cli/shared_options.h"
 #include "scenarios/cli/subject_options.h"
-#include "scenarios/programs/setup.h"
+#include "scenarios/subjects/maelstrom/setup.h"
 
 namespace plumbline::cli {
 

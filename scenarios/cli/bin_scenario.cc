@@ -11,10 +11,10 @@
 #include "checker/history/names.h"
 #include "nodes/base/for_terminal.h"
 #include "scenarios/cli/shared_options.h"
-#include "scenarios/programs/program_system.h"
-#include "scenarios/programs/workloads.h"
 #include "scenarios/run/checkout.h"
 #include "scenarios/spec/fault_kinds.h"
+#include "scenarios/subjects/maelstrom/program_system.h"
+#include "scenarios/subjects/maelstrom/workloads.h"
 #include "scenarios/workload/generators.h"
 
 namespace plumbline::cli {

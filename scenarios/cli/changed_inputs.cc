@@ -1,7 +1,7 @@
 #include "scenarios/cli/changed_inputs.h"
 
-#include "real/inputs/inputs.h"
 #include "scenarios/run/run_inputs.h"
+#include "sim/linux/inputs/inputs.h"
 
 namespace plumbline::cli {
 

@@ -15,7 +15,7 @@
 #include "checker/verdict/render.h"
 #include "checker/verdict/verdict_json.h"
 #include "nodes/base/json/json.h"
-#include "reports/check_page.h"
+#include "reports/run/check_page.h"
 #include "reports/text.h"
 #include "scenarios/cli/check_manifest.h"
 #include "scenarios/cli/commands.h"

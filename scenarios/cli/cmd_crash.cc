@@ -6,8 +6,8 @@
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/shared_options.h"
 #include "scenarios/cli/subject_options.h"
-#include "scenarios/commands/command_system.h"
 #include "scenarios/spec/subject.h"
+#include "scenarios/subjects/command/command_system.h"
 
 namespace plumbline::cli {
 namespace {

@@ -8,14 +8,14 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "scenarios/campaign/campaign.h"
+#include "scenarios/campaign/processors.h"
+#include "scenarios/campaign/seed_job.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/doctor.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/campaign.h"
-#include "scenarios/explore/processors.h"
-#include "scenarios/explore/seed_job.h"
-#include "scenarios/explore/temporary_folder.h"
+#include "scenarios/run/temporary_folder.h"
 
 namespace plumbline::cli {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <filesystem>
 
-#include "reports/campaign_records.h"
-#include "reports/merge.h"
+#include "reports/campaign/campaign_records.h"
+#include "reports/campaign/merge.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/suite_reports.h"

@@ -11,16 +11,16 @@
 #include "nodes/base/json/json.h"
 #include "nodes/base/nearest.h"
 #include "reports/text.h"
+#include "scenarios/campaign/processors.h"
+#include "scenarios/campaign/seed_job.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/model_plants.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/processors.h"
-#include "scenarios/explore/seed_job.h"
-#include "scenarios/model/cores.h"
-#include "scenarios/model/engine.h"
-#include "scenarios/model/run.h"
 #include "scenarios/run/run_directory.h"
+#include "scenarios/stores/model/cores.h"
+#include "scenarios/stores/model/engine.h"
+#include "scenarios/stores/model/run.h"
 
 namespace plumbline::cli {
 namespace {

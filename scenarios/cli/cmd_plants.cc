@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "nodes/base/nearest.h"
+#include "scenarios/campaign/plant_hunt.h"
+#include "scenarios/campaign/processors.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/regressions.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/plant_hunt.h"
-#include "scenarios/explore/processors.h"
 
 namespace plumbline::cli {
 namespace {

@@ -11,11 +11,8 @@
 #include <set>
 
 #include "nodes/world/address.h"
-#include "real/harness/real_run.h"
-#include "real/harness/server/own_check.h"
-#include "real/harness/server/own_workload.h"
-#include "reports/sufficiency.h"
-#include "reports/suite_formats.h"
+#include "reports/campaign/sufficiency.h"
+#include "reports/campaign/suite_formats.h"
 #include "reports/terminal.h"
 #include "reports/text.h"
 #include "scenarios/cli/commands.h"
@@ -27,11 +24,14 @@
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/suite_reports.h"
 #include "scenarios/cli/terminal.h"
+#include "scenarios/processes/real_run.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/run/run_directory.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
+#include "scenarios/subjects/script/own_check.h"
+#include "scenarios/subjects/script/own_workload.h"
 
 namespace plumbline::cli {
 namespace {

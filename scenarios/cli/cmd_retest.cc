@@ -4,13 +4,13 @@
 #include <optional>
 
 #include "reports/text.h"
+#include "scenarios/campaign/processors.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/real_setup.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/neighbours.h"
-#include "scenarios/explore/processors.h"
+#include "scenarios/explain/neighbours.h"
 
 namespace plumbline::cli {
 namespace {

@@ -4,16 +4,16 @@
 #include <filesystem>
 
 #include "reports/text.h"
+#include "scenarios/campaign/processors.h"
+#include "scenarios/campaign/seed_job.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/real_setup.h"
 #include "scenarios/cli/real_shrink.h"
 #include "scenarios/cli/shrunk_run.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/neighbours.h"
-#include "scenarios/explore/processors.h"
-#include "scenarios/explore/seed_job.h"
-#include "scenarios/explore/shrink.h"
+#include "scenarios/explain/neighbours.h"
+#include "scenarios/explain/shrink.h"
 
 namespace plumbline::cli {
 namespace {

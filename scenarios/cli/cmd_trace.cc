@@ -2,11 +2,11 @@
 
 #include <cstdio>
 
-#include "reports/trace_export.h"
+#include "reports/run/trace_export.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/temporary_folder.h"
+#include "scenarios/run/temporary_folder.h"
 
 namespace plumbline::cli {
 namespace {

@@ -1,7 +1,7 @@
 
+#include "scenarios/campaign/rerun.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/rerun.h"
 #include "scenarios/run/run_directory.h"
 
 namespace plumbline::cli {

@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "reports/text.h"
+#include "scenarios/campaign/processors.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/causes.h"
-#include "scenarios/explore/processors.h"
+#include "scenarios/explain/causes.h"
 
 namespace plumbline::cli {
 namespace {

@@ -4,9 +4,9 @@
 #include <map>
 
 #include "nodes/base/hex.h"
-#include "real/inputs/inputs.h"
 #include "scenarios/cli/changed_inputs.h"
 #include "scenarios/run/run_inputs.h"
+#include "sim/linux/inputs/inputs.h"
 
 namespace plumbline::cli {
 

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "scenarios/campaign/campaign.h"
 #include "scenarios/cli/outdated_results.h"
-#include "scenarios/explore/campaign.h"
 
 // Which earlier results of a program a campaign may reuse.
 namespace plumbline::cli {

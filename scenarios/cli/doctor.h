@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "scenarios/cli/commands.h"
-#include "sim/supervisor/machine_probe.h"
+#include "sim/linux/supervisor/machine_probe.h"
 
 namespace plumbline::cli {
 

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "reports/json_fields.h"
+#include "scenarios/campaign/crash_cores.h"
+#include "scenarios/campaign/crashes/diagnosis.h"
+#include "scenarios/campaign/seed_job.h"
 #include "scenarios/cli/suite_files.h"
-#include "scenarios/explore/crash_cores.h"
-#include "scenarios/explore/crashes/diagnosis.h"
-#include "scenarios/explore/seed_job.h"
 
 namespace plumbline::cli {
 namespace {

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <set>
 
-#include "reports/suite.h"
+#include "reports/campaign/suite.h"
+#include "scenarios/campaign/run_outcome.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/run_outcome.h"
 #include "scenarios/spec/seeds.h"
 
 namespace plumbline::cli {

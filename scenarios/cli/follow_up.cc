@@ -4,18 +4,18 @@
 #include <filesystem>
 #include <iterator>
 
-#include "real/inputs/variables.h"
-#include "reports/stacks.h"
+#include "reports/run/stacks.h"
+#include "reports/run/why.h"
 #include "reports/text.h"
-#include "reports/why.h"
 #include "scenarios/cli/shrunk_run.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/chain_of_causes.h"
-#include "scenarios/explore/neighbours.h"
-#include "scenarios/explore/shrink.h"
+#include "scenarios/explain/chain_of_causes.h"
+#include "scenarios/explain/neighbours.h"
+#include "scenarios/explain/shrink.h"
 #include "scenarios/run/checkout.h"
 #include "scenarios/spec/scenario_file.h"
+#include "sim/linux/inputs/variables.h"
 
 namespace plumbline::cli {
 namespace {

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "reports/tracking.h"
+#include "reports/campaign/tracking.h"
 #include "scenarios/cli/commands.h"
 
 // The further runs that a campaign makes for its failures, after its seeds.

@@ -8,11 +8,11 @@
 #include <memory>
 
 #include "nodes/base/hex.h"
-#include "real/harness/child_process.h"
-#include "real/inputs/secrets.h"
 #include "reports/text.h"
-#include "scenarios/programs/failures/inspectable.h"
-#include "sim/hosts/hosts.h"
+#include "scenarios/processes/launch/child_process.h"
+#include "scenarios/subjects/common/failures/inspectable.h"
+#include "sim/linux/hosts/hosts.h"
+#include "sim/linux/inputs/secrets.h"
 #include "sim/vitals.h"
 
 namespace plumbline::cli {

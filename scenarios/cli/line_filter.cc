@@ -8,7 +8,7 @@
 #include <memory>
 #include <set>
 
-#include "reports/trace_lines.h"
+#include "reports/run/trace_lines.h"
 
 namespace plumbline::cli {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "nodes/base/result.h"
 #include "nodes/base/time.h"
-#include "reports/trace_reader.h"
+#include "reports/run/trace_reader.h"
 #include "scenarios/cli/commands.h"
 
 namespace plumbline::cli {

@@ -6,11 +6,11 @@
 #include <string_view>
 #include <system_error>
 
-#include "real/inputs/inputs.h"
 #include "reports/json_fields.h"
 #include "reports/text.h"
 #include "scenarios/run/run_directory.h"
 #include "scenarios/run/run_inputs.h"
+#include "sim/linux/inputs/inputs.h"
 
 namespace plumbline::cli {
 namespace {

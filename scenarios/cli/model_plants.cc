@@ -9,14 +9,14 @@
 #endif
 
 #include "nodes/base/json/json.h"
+#include "scenarios/campaign/fork_pool.h"
+#include "scenarios/campaign/plant_hunt.h"
+#include "scenarios/campaign/seed_job.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/fork_pool.h"
-#include "scenarios/explore/plant_hunt.h"
-#include "scenarios/explore/seed_job.h"
-#include "scenarios/model/cores.h"
-#include "scenarios/model/engine.h"
-#include "scenarios/model/run.h"
+#include "scenarios/stores/model/cores.h"
+#include "scenarios/stores/model/engine.h"
+#include "scenarios/stores/model/run.h"
 
 namespace plumbline::cli {
 namespace {

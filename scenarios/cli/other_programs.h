@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "reports/campaign_records.h"
+#include "reports/campaign/campaign_records.h"
 #include "scenarios/spec/scenario.h"
 
 // One output directory can have the results of several programs. A program is a script, a Compose

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "nodes/base/result.h"
-#include "reports/campaign_records.h"
+#include "reports/campaign/campaign_records.h"
 #include "reports/json_fields.h"
 
 namespace plumbline::cli {

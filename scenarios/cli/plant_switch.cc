@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "nodes/base/nearest.h"
-#include "scenarios/explore/plant_hunt.h"
-#include "scenarios/explore/seed_job.h"
+#include "scenarios/campaign/plant_hunt.h"
+#include "scenarios/campaign/seed_job.h"
 
 namespace plumbline::cli {
 namespace {

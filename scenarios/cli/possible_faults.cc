@@ -4,12 +4,12 @@
 #include <string>
 #include <vector>
 
-#include "real/harness/hosts/abilities.h"
-#include "real/harness/process_cluster.h"
-#include "scenarios/explore/seed_job.h"
-#include "scenarios/explore/swarm.h"
+#include "scenarios/campaign/seed_job.h"
+#include "scenarios/processes/hosts/abilities.h"
+#include "scenarios/processes/process_cluster.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/spec/fault_kinds.h"
+#include "scenarios/swarm/swarm.h"
 
 namespace plumbline::cli {
 namespace {

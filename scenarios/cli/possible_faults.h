@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "nodes/base/result.h"
-#include "reports/suite.h"
+#include "reports/campaign/suite.h"
 #include "scenarios/cli/real_setup.h"
 #include "scenarios/system/systems.h"
 

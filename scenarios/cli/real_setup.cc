@@ -6,17 +6,17 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
-#include "real/harness/hosts/abilities.h"
-#include "real/harness/node_process.h"
-#include "real/harness/server/server_system.h"
-#include "real/inputs/harmless.h"
-#include "real/inputs/secrets.h"
 #include "reports/json_fields.h"
 #include "reports/text.h"
+#include "scenarios/campaign/futures.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/futures.h"
+#include "scenarios/processes/hosts/abilities.h"
+#include "scenarios/processes/node_process.h"
 #include "scenarios/run/checkout.h"
+#include "scenarios/subjects/script/server_system.h"
+#include "sim/linux/inputs/harmless.h"
+#include "sim/linux/inputs/secrets.h"
 
 namespace plumbline::cli {
 namespace {

@@ -3,9 +3,9 @@
 #include <optional>
 #include <string>
 
-#include "real/harness/process_cluster.h"
-#include "real/harness/server/server_file.h"
+#include "scenarios/processes/process_cluster.h"
 #include "scenarios/spec/run_file.h"
+#include "scenarios/subjects/script/server_file.h"
 #include "scenarios/system/systems.h"
 
 namespace plumbline::cli {

@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "real/asio/clock.h"
-#include "real/harness/real_run.h"
 #include "reports/text.h"
 #include "scenarios/cli/real_setup.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
+#include "scenarios/processes/real_run.h"
 #include "scenarios/run/run_directory.h"
 #include "scenarios/spec/scenario_file.h"
 

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "nodes/base/for_terminal.h"
-#include "reports/first_writes.h"
+#include "reports/campaign/first_writes.h"
 #include "reports/text.h"
 #include "scenarios/run/first_writes.h"
 #include "scenarios/spec/fault_kinds.h"

@@ -4,11 +4,11 @@
 #include <filesystem>
 
 #include "reports/text.h"
+#include "scenarios/campaign/run_outcome.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/neighbours.h"
-#include "scenarios/explore/run_outcome.h"
+#include "scenarios/explain/neighbours.h"
 
 namespace plumbline::cli {
 namespace {

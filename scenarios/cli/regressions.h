@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "reports/json_fields.h"
+#include "scenarios/campaign/seed_job.h"
 #include "scenarios/cli/commands.h"
-#include "scenarios/explore/seed_job.h"
 
 namespace plumbline::cli {
 

@@ -7,7 +7,7 @@
 #include <fstream>
 
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/temporary_folder.h"
+#include "scenarios/run/temporary_folder.h"
 
 namespace plumbline::cli {
 

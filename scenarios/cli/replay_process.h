@@ -2,8 +2,8 @@
 
 #include <functional>
 
+#include "scenarios/campaign/crashes/recording.h"
 #include "scenarios/cli/exit_code.h"
-#include "scenarios/explore/crashes/recording.h"
 
 namespace plumbline::cli {
 

@@ -7,8 +7,8 @@
 
 #include "nodes/base/for_terminal.h"
 #include "scenarios/cli/subject_options.h"
-#include "scenarios/commands/command_system.h"
 #include "scenarios/spec/subject.h"
+#include "scenarios/subjects/command/command_system.h"
 
 namespace plumbline::cli {
 namespace {

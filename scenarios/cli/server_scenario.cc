@@ -7,13 +7,13 @@
 #include <cmath>
 
 #include "checker/history/names.h"
-#include "real/harness/server/own_workload.h"
-#include "real/harness/server/script_fit.h"
 #include "scenarios/cli/shared_options.h"
-#include "scenarios/explore/episodes.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/subject.h"
+#include "scenarios/subjects/script/own_workload.h"
+#include "scenarios/subjects/script/script_fit.h"
+#include "scenarios/swarm/episodes.h"
 #include "scenarios/workload/generated_client.h"
 #include "scenarios/workload/generators.h"
 #include "scenarios/workload/timetable.h"

@@ -2,9 +2,9 @@
 
 #include "reports/json_fields.h"
 #include "reports/text.h"
+#include "scenarios/campaign/run_outcome.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/run_outcome.h"
 
 namespace plumbline::cli {
 

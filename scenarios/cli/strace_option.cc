@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "reports/text.h"
-#include "scenarios/programs/failures/inspectable.h"
-#include "sim/trace_details.h"
+#include "scenarios/subjects/common/failures/inspectable.h"
+#include "sim/trace/trace_details.h"
 
 namespace plumbline::cli {
 

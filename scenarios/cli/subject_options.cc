@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/compose/config.h"
 #include "scenarios/spec/subject.h"
+#include "scenarios/subjects/compose/config.h"
 
 namespace plumbline::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "nodes/base/result.h"
+#include "scenarios/campaign/seed_job.h"
 #include "scenarios/cli/commands.h"
-#include "scenarios/explore/seed_job.h"
 
 namespace plumbline::cli {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "nodes/base/result.h"
-#include "reports/acceptances.h"
-#include "reports/suite.h"
+#include "reports/campaign/acceptances.h"
+#include "reports/campaign/suite.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/exit_code.h"
 #include "scenarios/cli/terminal.h"

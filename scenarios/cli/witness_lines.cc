@@ -6,9 +6,9 @@
 #include <set>
 #include <utility>
 
-#include "reports/operation_text.h"
+#include "reports/run/operation_text.h"
+#include "reports/run/trace_lines.h"
 #include "reports/text.h"
-#include "reports/trace_lines.h"
 
 namespace plumbline::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "checker/history/history.h"
-#include "reports/trace_reader.h"
+#include "reports/run/trace_reader.h"
 
 namespace plumbline::cli {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "real/inputs/folder_view.h"
-#include "real/inputs/variables.h"
+#include "sim/linux/inputs/folder_view.h"
+#include "sim/linux/inputs/variables.h"
 
 namespace plumbline::scenarios {
 namespace {

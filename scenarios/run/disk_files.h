@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "nodes/base/result.h"
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 
 namespace plumbline::scenarios {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "checker/history/text.h"
-#include "sim/disk_records.h"
-#include "sim/mishaps.h"
+#include "sim/disk/disk_records.h"
+#include "sim/net/mishaps.h"
 
 namespace plumbline::scenarios {
 namespace {

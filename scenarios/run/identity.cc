@@ -14,7 +14,7 @@ namespace {
 
 constexpr int kGistWordsMax = 6;
 constexpr std::size_t kWordBytesMax = 160;
-// reports/tracked_failure.cc knows it too.
+// reports/campaign/tracked_failure.cc knows it too.
 constexpr std::string_view kDetailMark = "/with:";
 
 // Blanks and control characters become single dashes.

@@ -8,7 +8,7 @@
 
 #include "nodes/base/keyed_random.h"
 #include "scenarios/spec/scenario.h"
-#include "sim/preemption/preemption.h"
+#include "sim/linux/protocol/preemption/preemption.h"
 
 namespace plumbline::scenarios {
 

@@ -5,7 +5,7 @@
 
 #include "nodes/base/quote_json.h"
 #include "scenarios/spec/timeouts.h"
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 
 namespace plumbline::scenarios {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "nodes/base/budget.h"
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 
 namespace plumbline::scenarios {
 namespace {

@@ -8,8 +8,8 @@
 #include "nodes/base/for_terminal.h"
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
-#include "real/inputs/inputs.h"
-#include "real/inputs/secrets.h"
+#include "sim/linux/inputs/inputs.h"
+#include "sim/linux/inputs/secrets.h"
 
 namespace plumbline::scenarios {
 namespace {

@@ -9,8 +9,8 @@
 #include "checker/history/history.h"
 #include "scenarios/spec/run_file.h"
 
-// How the files of a run and of a campaign record the inputs (real/inputs/inputs.h) and the output
-// of its programs.
+// How the files of a run and of a campaign record the inputs (sim/linux/inputs/inputs.h) and the
+// output of its programs.
 namespace plumbline::scenarios {
 
 // The history as it is checked and saved. The clients and the function check have had the real one.

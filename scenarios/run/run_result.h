@@ -9,7 +9,7 @@
 #include "checker/history/history.h"
 #include "checker/verdict/verdict.h"
 #include "nodes/base/time.h"
-#include "reports/gap.h"
+#include "reports/campaign/gap.h"
 #include "scenarios/run/violation.h"
 #include "scenarios/spec/scenario.h"
 
@@ -120,7 +120,7 @@ struct RunResult {
   // "due" and "sent" of those that the rate asks for; "final" of the ending.
   std::map<std::string, std::uint64_t> requests = {};
   bool is_interrupted = false;                       // no replay has its trace hash
-  std::map<std::string, std::uint64_t> inputs = {};  // see real/inputs/inputs.h
+  std::map<std::string, std::uint64_t> inputs = {};  // see sim/linux/inputs/inputs.h
   bool has_all_inputs = false;                       // otherwise some program was not traced
   std::map<std::string, std::uint64_t> logs = {};    // a hash of all that each one got
   // What a reader of the verdict should know. It never changes the exit status; a gap does.

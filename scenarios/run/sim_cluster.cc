@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "nodes/world/memory_budget.h"
-#include "real/inputs/secrets.h"
 #include "scenarios/run/fault_text.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/run/peer_ports.h"
@@ -13,8 +12,9 @@
 #include "scenarios/run/stuck.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/workload/stalling_streams.h"
-#include "sim/text_mask.h"
-#include "sim/trace_details.h"
+#include "sim/linux/inputs/secrets.h"
+#include "sim/trace/text_mask.h"
+#include "sim/trace/trace_details.h"
 
 namespace plumbline::scenarios {
 namespace {

@@ -16,7 +16,7 @@
 #include "scenarios/run/run_result.h"
 #include "scenarios/run/violation.h"
 #include "scenarios/system/system.h"
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 #include "sim/world.h"
 
 namespace plumbline::scenarios {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/trace_details.h"
+#include "sim/trace/trace_details.h"
 
 namespace plumbline::scenarios {
 namespace {

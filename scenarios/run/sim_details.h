@@ -2,7 +2,7 @@
 
 #include "scenarios/nemesis/torment.h"
 #include "scenarios/run/sim_cluster.h"
-#include "sim/mishaps.h"
+#include "sim/net/mishaps.h"
 
 // What a run adds to a complete trace, because the simulator knows neither faults nor systems.
 namespace plumbline::scenarios {

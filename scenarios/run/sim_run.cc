@@ -14,7 +14,7 @@
 #include "scenarios/spec/fault_kinds.h"
 
 #include "scenarios/run/sim_details.h"
-#include "sim/trace_details.h"
+#include "sim/trace/trace_details.h"
 #include "sim/vitals.h"
 
 namespace plumbline::scenarios {

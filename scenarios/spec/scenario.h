@@ -336,7 +336,7 @@ enum class Mode {
 };
 
 // Names a call that changes or syncs a file, so that a replay finds it in a program that has
-// changed (scenarios/crash_points/saved_case.h).
+// changed (scenarios/subjects/command/crash_points/saved_case.h).
 struct SavedCall {
   std::string kind;
   std::string path;
@@ -356,7 +356,7 @@ struct CrashPoint {
   friend bool operator==(const CrashPoint&, const CrashPoint&) = default;
 };
 
-// Seed n of such a scenario is the n-th case of scenarios/crash_points/plan.h. Drawing sets either
+// Seed n of such a scenario is the n-th case of crash_points/plan.h. Drawing sets either
 // `points`, or the failing call.
 struct CrashSpec {
   bool fails_calls = false;             // in place of losses of power
@@ -456,7 +456,7 @@ struct ProgramSpec {
   // No file has the following.
   // The caller sets it to test the program that the shell's variables lead to, and not to replay.
   bool follows_shell = false;
-  std::map<std::string, std::uint64_t> start_inputs = {};  // see real/inputs/inputs.h
+  std::map<std::string, std::uint64_t> start_inputs = {};  // see sim/linux/inputs/inputs.h
 
   const ServerSpec& on_hosts() const;  // `server`, or empty settings
   friend bool operator==(const ProgramSpec&, const ProgramSpec&) = default;

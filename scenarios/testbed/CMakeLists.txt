@@ -1,5 +1,5 @@
 plumbline_room(scenarios_testbed
-  DEPS nodes_fiber scenarios_cli scenarios_system scenarios_workload real_harness)
+  DEPS nodes_fiber scenarios_cli scenarios_system scenarios_workload scenarios_processes)
 # What a program links. It gets the tripwire, and exports its symbols, so that calls from shared
 # libraries reach the tripwire too.
 add_library(plumbline_testbed INTERFACE)

@@ -2,9 +2,9 @@
 
 #include <string_view>
 
-#include "real/harness/node_process.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/terminal.h"
+#include "scenarios/processes/node_process.h"
 #include "scenarios/system/own_system.h"
 
 namespace plumbline::testbed {

@@ -10,8 +10,8 @@
 #include <cstdlib>
 #include <map>
 
-#include "sim/symbols/local_files.h"
-#include "sim/symbols/source_lines.h"
+#include "sim/linux/debug/symbols/local_files.h"
+#include "sim/linux/debug/symbols/source_lines.h"
 
 namespace plumbline::sim {
 namespace {

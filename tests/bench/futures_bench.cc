@@ -7,9 +7,9 @@
 #include <set>
 
 #include "nodes/base/hash.h"
-#include "scenarios/explore/futures.h"
-#include "scenarios/explore/run_outcome.h"
-#include "scenarios/explore/seed_job.h"
+#include "scenarios/campaign/futures.h"
+#include "scenarios/campaign/run_outcome.h"
+#include "scenarios/campaign/seed_job.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/stores/controller/controller_system.h"
 #include "scenarios/stores/etcd/mvcc_system.h"

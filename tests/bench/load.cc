@@ -7,8 +7,8 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/fiber/fiber.h"
-#include "real/harness/child_process.h"
 #include "real/tls/context.h"
+#include "scenarios/processes/launch/child_process.h"
 
 namespace plumbline::bench {
 

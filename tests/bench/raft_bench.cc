@@ -29,10 +29,10 @@
 #include "nodes/fiber/fiber.h"
 #include "nodes/log/log_format.h"
 #include "real/asio/address.h"
-#include "real/harness/store_process.h"
+#include "scenarios/processes/store_process.h"
 #include "tests/bench/load.h"
 #include "tests/bench/measure.h"
-#include "tests/harness/replica_flags.h"
+#include "tests/scenarios/processes/replica_flags.h"
 
 namespace plumbline::bench {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "nodes/world/address.h"
 #include "real/asio/reserved_port.h"
-#include "real/harness/child_process.h"
+#include "scenarios/processes/launch/child_process.h"
 
 namespace plumbline::bench {
 

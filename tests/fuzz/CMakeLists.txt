@@ -31,8 +31,10 @@ plumbline_fuzzer(maelstrom SOURCES maelstrom.cc DEPS checker_formats plumbline_c
 if(TARGET network_http2)
   plumbline_fuzzer(printed_stacks SOURCES printed_stacks.cc DEPS sim_frames)
   plumbline_fuzzer(test_results SOURCES test_results.cc DEPS scenarios_test_results)
-  plumbline_fuzzer(go_table SOURCES go_table.cc ../../sim/symbols/go_table.cc DEPS sim_frames)
-  plumbline_fuzzer(instructions SOURCES instructions.cc ../../sim/symbols/instructions.cc)
+  plumbline_fuzzer(go_table SOURCES go_table.cc ../../sim/linux/debug/symbols/go_table.cc DEPS
+    sim_frames)
+  plumbline_fuzzer(instructions SOURCES instructions.cc
+    ../../sim/linux/debug/symbols/instructions.cc)
   plumbline_fuzzer(http1 SOURCES http1.cc DEPS network_http1)
   # The codecs are compiled again: as DEPS, nodes_base would slow down every other program.
   set(codecs base64.cc hex.cc percent.cc plain_json.cc quote_json.cc typed_text.cc utf8.cc
@@ -49,34 +51,37 @@ if(TARGET network_http2)
   plumbline_fuzzer(witness SOURCES witness.cc DEPS nodes_replica nodes_witness)
   plumbline_fuzzer(requests SOURCES requests.cc DEPS nodes_etcd nodes_mvcc)
   plumbline_fuzzer(gzip SOURCES gzip.cc DEPS network_http2)
-  plumbline_fuzzer(compose SOURCES compose.cc ../../scenarios/compose/project.cc
-    ../../real/harness/server/service.cc ../../real/command_line/go_duration.cc DEPS nodes_base)
+  plumbline_fuzzer(compose SOURCES compose.cc ../../scenarios/subjects/compose/project.cc
+    ../../scenarios/subjects/script/service.cc ../../real/command_line/go_duration.cc DEPS
+    nodes_base)
   target_link_libraries(fuzz_compose PRIVATE nodes_json)
-  plumbline_fuzzer(first_line SOURCES first_line.cc ../../real/harness/server/interpreter.cc
+  plumbline_fuzzer(first_line SOURCES first_line.cc ../../scenarios/subjects/script/interpreter.cc
     DEPS nodes_base)
-  plumbline_fuzzer(secrets SOURCES secrets.cc DEPS real_inputs)
-  plumbline_fuzzer(image SOURCES image.cc DEPS real_images)
+  plumbline_fuzzer(secrets SOURCES secrets.cc DEPS sim_inputs)
+  plumbline_fuzzer(image SOURCES image.cc DEPS sim_images)
   target_link_libraries(fuzz_image PRIVATE nodes_json)
   plumbline_fuzzer(restored SOURCES restored.cc DEPS nodes_etcd)
   plumbline_fuzzer(bolt SOURCES bolt.cc DEPS nodes_etcd nodes_mvcc)
-  set(settings ${CMAKE_SOURCE_DIR}/real/process/stores/etcd)
+  set(settings ${CMAKE_SOURCE_DIR}/real/plumbd/stores/etcd)
   plumbline_fuzzer(config SOURCES config.cc ${settings}/config_yaml.cc ${settings}/etcd_settings.cc)
   target_link_libraries(fuzz_config PRIVATE nodes_base ${YAML_LIBRARY})
-  plumbline_fuzzer(import SOURCES import.cc ../../real/ctl/import_file.cc ../../real/ctl/text.cc)
+  plumbline_fuzzer(import SOURCES import.cc ../../real/plumbctl/import_file.cc
+    ../../real/plumbctl/text.cc)
   target_link_libraries(fuzz_import PRIVATE nodes_client nodes_json)
-  plumbline_fuzzer(acceptances SOURCES acceptances.cc ../../reports/acceptances.cc
-    ../../reports/tracked_failure.cc ../../reports/seed_verdict.cc ../../reports/json_fields.cc
+  plumbline_fuzzer(acceptances SOURCES acceptances.cc ../../reports/campaign/acceptances.cc
+    ../../reports/campaign/tracked_failure.cc ../../reports/campaign/seed_verdict.cc
+    ../../reports/json_fields.cc
     ../../reports/text.cc DEPS checker_history)
   target_link_libraries(fuzz_acceptances PRIVATE nlohmann_json::nlohmann_json fmt::fmt)
-  plumbline_fuzzer(record SOURCES record.cc ../../scenarios/assertions/record.cc
-    ../../real/records/record_splitter.cc)
+  plumbline_fuzzer(record SOURCES record.cc ../../scenarios/subjects/common/assertions/record.cc
+    ../../sim/linux/records/record_splitter.cc)
   target_link_libraries(fuzz_record PRIVATE nodes_base nodes_json)
   plumbline_fuzzer(archive SOURCES archive.cc DEPS nodes_backup)
   plumbline_fuzzer(binlog SOURCES binlog.cc DEPS nodes_partition_client)
-  plumbline_fuzzer(client_answer SOURCES client_answer.cc DEPS real_harness)
+  plumbline_fuzzer(client_answer SOURCES client_answer.cc DEPS scenarios_processes)
   set(lines protocol.cc requests.cc services.cc checks.cc)
-  list(TRANSFORM lines PREPEND ${CMAKE_SOURCE_DIR}/scenarios/programs/)
-  plumbline_fuzzer(node_line SOURCES node_line.cc ${lines} ../../sim/supervisor/lines.cc
+  list(TRANSFORM lines PREPEND ${CMAKE_SOURCE_DIR}/scenarios/subjects/maelstrom/)
+  plumbline_fuzzer(node_line SOURCES node_line.cc ${lines} ../../sim/linux/protocol/lines.cc
     ../../reports/json_fields.cc ../../reports/text.cc)
   target_link_libraries(fuzz_node_line PRIVATE nodes_base nodes_json plumbline_checker fmt::fmt)
   plumbline_fuzzer(identity SOURCES identity.cc DEPS nodes_directory)
@@ -85,15 +90,15 @@ if(TARGET network_http2)
   plumbline_fuzzer(http2 DEPS network_http2
     SOURCES http2.cc ${support}/pair.cc ${support}/raw_client.cc)
   plumbline_fuzzer(port DEPS nodes_etcd nodes_replica network_http1 network_http2
-    SOURCES port.cc ../nodes_replica/cluster.cc)
+    SOURCES port.cc ../nodes/replica/cluster.cc)
   target_link_libraries(fuzz_port PRIVATE nodes_client plumbline_sim GTest::gtest)
   plumbline_fuzzer(snapshot DEPS nodes_etcd nodes_storage
-    SOURCES snapshot.cc ../nodes_replica/cluster.cc)
+    SOURCES snapshot.cc ../nodes/replica/cluster.cc)
   target_link_libraries(fuzz_snapshot PRIVATE nodes_client plumbline_sim sim_rocksdb GTest::gtest)
   set_target_properties(fuzz_snapshot PROPERTIES ENABLE_EXPORTS ON)
   foreach(target controller backup)
     plumbline_fuzzer(${target} DEPS nodes_controller nodes_namespaces
-      SOURCES ${target}.cc ../nodes_replica/cluster.cc)
+      SOURCES ${target}.cc ../nodes/replica/cluster.cc)
     target_link_libraries(fuzz_${target} PRIVATE
       nodes_client plumbline_sim GTest::gtest nlohmann_json::nlohmann_json)
   endforeach()

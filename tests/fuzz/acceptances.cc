@@ -1,6 +1,6 @@
 // A file of accepted failures is refused with a reason, or gives identities with their dates.
 
-#include "reports/acceptances.h"
+#include "reports/campaign/acceptances.h"
 
 #include <cstddef>
 #include <cstdint>

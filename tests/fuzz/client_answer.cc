@@ -4,8 +4,8 @@
 #include <cstdint>
 
 #include "checker/check.h"
-#include "real/harness/server/client_protocol.h"
-#include "real/harness/server/declarations.h"
+#include "scenarios/subjects/script/client_protocol.h"
+#include "scenarios/subjects/script/declarations.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace checker = plumbline::checker;

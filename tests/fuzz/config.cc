@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "real/process/stores/etcd/config_yaml.h"
-#include "real/process/stores/etcd/etcd_settings.h"
+#include "real/plumbd/stores/etcd/config_yaml.h"
+#include "real/plumbd/stores/etcd/etcd_settings.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace plumbline::process;

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "real/harness/server/interpreter.h"
+#include "scenarios/subjects/script/interpreter.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const auto shell =

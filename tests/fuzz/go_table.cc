@@ -1,6 +1,6 @@
 // Any table of a program in Go gives no frame, or one of a bounded size.
 
-#include "sim/symbols/go_table.h"
+#include "sim/linux/debug/symbols/go_table.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -13,8 +13,8 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/json/json.h"
-#include "real/images/catalog.h"
-#include "real/images/file_tree.h"
+#include "sim/linux/images/catalog.h"
+#include "sim/linux/images/file_tree.h"
 
 namespace plumbline::images {
 namespace {

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <set>
 
-#include "real/ctl/import_file.h"
-#include "real/ctl/outcome.h"
+#include "real/plumbctl/import_file.h"
+#include "real/plumbctl/outcome.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace plumbline::ctl;

@@ -1,6 +1,6 @@
 // Any code gives no instruction, or one of at most 15 bytes that does not depend on later bytes.
 
-#include "sim/symbols/instructions.h"
+#include "sim/linux/debug/symbols/instructions.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -4,10 +4,10 @@
 #include <cstdint>
 
 #include "checker/guarantees/final_reads.h"
-#include "scenarios/programs/checks.h"
-#include "scenarios/programs/requests.h"
-#include "scenarios/programs/services.h"
-#include "sim/supervisor/lines.h"
+#include "scenarios/subjects/maelstrom/checks.h"
+#include "scenarios/subjects/maelstrom/requests.h"
+#include "scenarios/subjects/maelstrom/services.h"
+#include "sim/linux/protocol/lines.h"
 
 namespace plumbline::programs {
 namespace {

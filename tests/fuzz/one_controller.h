@@ -8,7 +8,7 @@
 
 #include "network/http1/client.h"
 #include "nodes/controller/node.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::fuzz {
 

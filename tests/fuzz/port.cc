@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "nodes/etcd/node.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace plumbline;

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "sim/frames/hangs.h"
-#include "sim/frames/printed.h"
+#include "sim/linux/debug/frames/hangs.h"
+#include "sim/linux/debug/frames/printed.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace frames = plumbline::frames;

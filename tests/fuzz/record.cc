@@ -1,7 +1,7 @@
 // Any line gives a record with bounded texts, or is malformed for a reason. No bytes hide a false
 // assertion that follows them, or that has them in a string of its details.
 
-#include "scenarios/assertions/record.h"
+#include "scenarios/subjects/common/assertions/record.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -10,7 +10,7 @@
 #include <string>
 #include <variant>
 
-#include "real/records/record_splitter.h"
+#include "sim/linux/records/record_splitter.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace plumbline::assertions;

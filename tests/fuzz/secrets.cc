@@ -1,7 +1,7 @@
 // The input is a file .env, a zero byte, and the text of a program. Masking keeps a text without
 // secrets as it is, and leaves no value that is a whole text.
 
-#include "real/inputs/secrets.h"
+#include "sim/linux/inputs/secrets.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "real/inputs/harmless.h"
+#include "sim/linux/inputs/harmless.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace real = plumbline::real;

@@ -12,7 +12,7 @@
 #include "nodes/etcd/node.h"
 #include "nodes/replica/first_log.h"
 #include "tests/nodes/etcd/sealed.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace plumbline;

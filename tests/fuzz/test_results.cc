@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "scenarios/test_results/failed_tests.h"
+#include "scenarios/subjects/common/test_results/failed_tests.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace results = plumbline::test_results;

@@ -1,6 +1,3 @@
-plumbline_tests(test_harness DEPS real_harness nodes_replica)
-target_compile_definitions(test_harness PRIVATE PLUMBD="$<TARGET_FILE:plumbd>")
-add_dependencies(test_harness plumbd)
 plumbline_script(stores PROGRAMS Short)
 plumbline_script(scripts PROGRAMS CASES Rehearsal Untested Ends Features)
 plumbline_script(one_line PROGRAMS CASES Faults Ending Declarations Hosts OwnWorkload Long)

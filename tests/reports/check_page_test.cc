@@ -1,4 +1,4 @@
-#include "reports/check_page.h"
+#include "reports/run/check_page.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 
 #include "checker/explain/sub_history.h"
 #include "checker/history/reader.h"
-#include "reports/check_figures.h"
+#include "reports/figures/check_figures.h"
 #include "tests/reports/check_fixture.h"
 #include "tests/reports/markup_check.h"
 

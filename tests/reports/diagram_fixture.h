@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "reports/run_files.h"
+#include "reports/run/run_files.h"
 
 namespace plumbline::reports::testing {
 

@@ -7,7 +7,7 @@
 #include <functional>
 
 #include "reports/diagram/packing.h"
-#include "reports/run_page.h"
+#include "reports/run/run_page.h"
 #include "tests/reports/diagram_fixture.h"
 #include "tests/reports/markup_check.h"
 #include "tests/reports/run_fixture.h"

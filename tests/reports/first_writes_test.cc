@@ -1,9 +1,9 @@
-#include "reports/first_writes.h"
+#include "reports/campaign/first_writes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "reports/suite_formats.h"
+#include "reports/campaign/suite_formats.h"
 #include "tests/reports/results_fixture.h"
 
 namespace plumbline::reports {

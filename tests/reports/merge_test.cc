@@ -1,12 +1,12 @@
-#include "reports/merge.h"
+#include "reports/campaign/merge.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
-#include "reports/campaign_records.h"
-#include "reports/suite_formats.h"
+#include "reports/campaign/campaign_records.h"
+#include "reports/campaign/suite_formats.h"
 #include "tests/reports/results_fixture.h"
 
 namespace plumbline::reports {

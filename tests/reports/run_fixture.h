@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "reports/run_files.h"
-#include "reports/trace_reader.h"
+#include "reports/run/run_files.h"
+#include "reports/run/trace_reader.h"
 
 namespace plumbline::reports::testing {
 

@@ -1,13 +1,13 @@
-#include "reports/run_page.h"
+#include "reports/run/run_page.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "reports/check_page.h"
+#include "reports/campaign/suite_formats.h"
 #include "reports/page.h"
 #include "reports/row_budget.h"
+#include "reports/run/check_page.h"
 #include "reports/sha256.h"
-#include "reports/suite_formats.h"
 #include "tests/reports/check_fixture.h"
 #include "tests/reports/markup_check.h"
 #include "tests/reports/results_fixture.h"

@@ -1,4 +1,4 @@
-#include "reports/suite_formats.h"
+#include "reports/campaign/suite_formats.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "reports/suite.h"
+#include "reports/campaign/suite.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "reports/suite_formats.h"
+#include "reports/campaign/suite_formats.h"
 #include "tests/reports/results_fixture.h"
 
 namespace plumbline::reports {

@@ -1,4 +1,4 @@
-#include "reports/trace_reader.h"
+#include "reports/run/trace_reader.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

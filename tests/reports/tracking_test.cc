@@ -1,10 +1,10 @@
-#include "reports/tracking.h"
+#include "reports/campaign/tracking.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "reports/acceptances.h"
-#include "reports/suite_formats.h"
+#include "reports/campaign/acceptances.h"
+#include "reports/campaign/suite_formats.h"
 
 namespace plumbline::reports {
 namespace {

@@ -1,9 +1,9 @@
-#include "reports/why.h"
+#include "reports/run/why.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "reports/run_page.h"
+#include "reports/run/run_page.h"
 #include "tests/reports/markup_check.h"
 #include "tests/reports/run_fixture.h"
 

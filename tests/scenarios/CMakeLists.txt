@@ -1,5 +1,5 @@
 plumbline_tests(test_scenarios
-  DEPS scenarios_spec scenarios_nemesis scenarios_explore scenarios_system scenarios_crash_points
+  DEPS scenarios_spec scenarios_nemesis scenarios_explain scenarios_system scenarios_crash_points
   LIBS nlohmann_json::nlohmann_json rapidcheck rapidcheck_gtest)
 
 # One test for each suite, so that they run side by side.

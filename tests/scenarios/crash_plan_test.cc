@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/crash_points/call_text.h"
-#include "scenarios/crash_points/plan.h"
+#include "scenarios/subjects/command/crash_points/call_text.h"
+#include "scenarios/subjects/command/crash_points/plan.h"
 
 namespace plumbline::crash {
 namespace {

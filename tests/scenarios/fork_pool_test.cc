@@ -1,4 +1,4 @@
-#include "scenarios/explore/fork_pool.h"
+#include "scenarios/campaign/fork_pool.h"
 
 #include <gtest/gtest.h>
 #include <signal.h>

@@ -141,7 +141,7 @@ std::string test_name(const testing::TestParamInfo<FaultShape>& info) {
 }
 
 // A change of members is not undone at its end: nemesis_membership_test.cc. Mistakes of an
-// operator need disks: tests/scenarios_run/mistakes_test.cc.
+// operator need disks: tests/scenarios/run/mistakes_test.cc.
 std::vector<FaultShape> all_shapes() {
   std::vector<FaultShape> shapes(fault_shapes().begin(), fault_shapes().end());
   std::erase_if(shapes, [](const auto& shape) {

@@ -3,9 +3,9 @@
 #include <map>
 #include <set>
 
-#include "scenarios/explore/episodes.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/swarm/episodes.h"
 
 namespace plumbline::scenarios {
 namespace {

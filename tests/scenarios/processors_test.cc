@@ -1,4 +1,4 @@
-#include "scenarios/explore/processors.h"
+#include "scenarios/campaign/processors.h"
 
 #include <gtest/gtest.h>
 

@@ -1,13 +1,13 @@
-#include "scenarios/explore/service_faults.h"
+#include "scenarios/swarm/service_faults.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <set>
 
-#include "scenarios/explore/episodes.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/swarm/episodes.h"
 
 namespace plumbline::scenarios {
 namespace {

@@ -1,4 +1,4 @@
-#include "scenarios/explore/suite_probes.h"
+#include "scenarios/campaign/suite_probes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

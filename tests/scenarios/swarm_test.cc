@@ -1,4 +1,4 @@
-#include "scenarios/explore/swarm.h"
+#include "scenarios/swarm/swarm.h"
 
 #include <gtest/gtest.h>
 
@@ -7,9 +7,9 @@
 #include <map>
 #include <set>
 
-#include "scenarios/explore/swarm_moments.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/swarm/swarm_moments.h"
 
 namespace plumbline::scenarios {
 namespace {

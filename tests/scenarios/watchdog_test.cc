@@ -1,9 +1,9 @@
-#include "scenarios/explore/crashes/watchdog.h"
+#include "scenarios/campaign/crashes/watchdog.h"
 
 #include <gtest/gtest.h>
 #include <poll.h>
 
-#include "scenarios/explore/fork_pool.h"
+#include "scenarios/campaign/fork_pool.h"
 
 namespace plumbline::scenarios {
 namespace {

@@ -43,7 +43,7 @@ set(gcc operating_day)
 # These start servers or browsers, and wait for most of their time.
 set(processes .*_in_a_browser controller released released_data_.* sdk grpcio ring .*_bench
   "(console|etcd|front|harness|operating|partition|plumbctl|ring)_.*"
-  "test_(bench_load|embed.*|harness.*|real)")
+  "test_(bench_load|embed.*|harness.*|real|scenarios_processes)")
 # A cluster that is starved elects all the time, so these have the machine for themselves.
 set(serial test_harness_slow .*_bench)
 # Two installations at a time would write the same files of the build.

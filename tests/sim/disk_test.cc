@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 #include "tests/sim/one_disk.h"
 #include "tests/sim/script_node.h"
 

@@ -1,4 +1,4 @@
-#include "sim/file_system.h"
+#include "sim/disk/file_system.h"
 
 #include <gtest/gtest.h>
 
@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/crash_cases.h"
-#include "sim/crash_states.h"
+#include "sim/disk/crash_cases.h"
+#include "sim/disk/crash_states.h"
 #include "tests/sim/script_node.h"
 
 namespace plumbline::sim {

@@ -1,4 +1,4 @@
-#include "sim/trace_recorder.h"
+#include "sim/trace/trace_recorder.h"
 
 #include <gtest/gtest.h>
 

@@ -110,7 +110,7 @@ class Place(contextlib.ExitStack):
 
     def dev_cluster(self, *words, check=True):
         """Runs `./dev cluster`, which starts three nodes and makes node 1 lead."""
-        script = (ROOT / "real/ctl/cluster", self.programs)
+        script = (ROOT / "real/plumbctl/cluster", self.programs)
         self.callback(self.run, *script, "stop")
         done = self.run(*script, *words, text=True)
         assert done.returncode == 0 or not check, done.stderr

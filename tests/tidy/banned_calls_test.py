@@ -13,8 +13,10 @@ import tree
 
 ALLOWED = f"{tree.HERE}/banned_calls_allowed.txt"
 SIMULATED = ("nodes", "network", "sim")
-# It is a process of its own, whose job is to make system calls.
-SUPERVISOR = "sim/supervisor"
+# It is a process of its own, whose job is to make system calls; and what reads the machine for it.
+SUPERVISOR = tuple(f"sim/linux/{part}" for part in (
+    "debug/*.cc debug/*.h descriptors files images inputs machine protocol/*.cc protocol/*.h "
+    "records sockets supervisor threads").split())
 CORES = ("nodes/raft", "nodes/etcd/mvcc", "nodes/service/lease", "nodes/service/watch",
          "nodes/partition/two_phase", "nodes/ring/hash_ring")
 # Variables, not functions: what follows the name is no list of parameters.
@@ -40,7 +42,7 @@ class Ban:
 
 def ban(name, where, pattern, instead, but_not=()):
     if where is SIMULATED:
-        but_not += (SUPERVISOR,)
+        but_not += SUPERVISOR
     return Ban(name, where, re.compile(pattern), instead, but_not)
 
 
@@ -105,7 +107,7 @@ BANS = [
         "GTEST_SKIP() << with the reason in words"),
     ban("sleep", ("tests",), r"\bstd::this_thread::sleep_\w+|\b(?:u|nano)?sleep\s*\(",
         "virtual time, or waiting for what is waited for",
-        ("tests/real/*.cc", "tests/real/*.h", "tests/harness")),
+        ("tests/real/*.cc", "tests/real/*.h", "tests/harness", "tests/scenarios/processes")),
     ban("stopwatch", ("tests",),
         r"\b(?:steady_clock|high_resolution_clock|time\.(?:monotonic|perf_counter|time)(?:_ns)?|"
         r"(?:Date|performance)\.now)\b",

@@ -9,7 +9,7 @@ import tree
 
 RULES = f"{tree.HERE}/dependency_rules.txt"
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^">]+)[">]')
-PROGRAMS_WITH_STORES = ["real/process", "real/ctl"]
+PROGRAMS_WITH_STORES = ["real/plumbd", "real/plumbctl"]
 LIBRARY_CALL = re.compile(r"\b(plumbline_room|target_link_libraries)\s*\(\s*(\w+)([^)]*)\)")
 
 
@@ -245,7 +245,7 @@ class BadSamples(unittest.TestCase):
         <boost/asio/*> real   package libasio
         <*.pb.h> network
     """.replace("\n        ", "\n")
-    FILES = {"nodes/base/ids.h": "", "sim/net.h": "", "nodes/log/log.h": "", "tests/x/help.h": ""}
+    FILES = {"nodes/base/ids.h": "", "sim/clock.h": "", "nodes/log/log.h": "", "tests/x/help.h": ""}
 
     def findings(self, path, text, rules=RULES):
         return check_includes(parse_rules(rules), tree.Tree({**self.FILES, path: text}))
@@ -256,12 +256,12 @@ class BadSamples(unittest.TestCase):
         self.assertIn(words, findings[0])
 
     def test_a_good_one_is_not_refused(self):
-        text = '#include <vector>\n\n#include "nodes/base/ids.h"\n// #include "sim/net.h"\n'
+        text = '#include <vector>\n\n#include "nodes/base/ids.h"\n// #include "sim/clock.h"\n'
         self.assertEqual(self.findings("nodes/raft/raft.cc", text), [])
 
     def test_bad_includes(self):
         raft = "nodes/raft/raft.cc"
-        self.refused(raft, '#include "sim/net.h"\n', "nodes/raft never includes sim")
+        self.refused(raft, '#include "sim/clock.h"\n', "nodes/raft never includes sim")
         self.refused(raft, '#include "tests/x/help.h"\n', "never includes tests/x")
         self.refused(raft, '\n  #  include "nodes/log/log.h"\n', "may include nodes/base")
         self.refused(raft, '#include "ids.h"\n', "no file of this tree")
@@ -282,15 +282,15 @@ class BadSamples(unittest.TestCase):
 
     def test_a_store_outside_its_folder_of_a_program(self):
         def count(path, header):
-            sample = tree.Tree({f"real/process/{path}": f'#include "{header}"\n'})
+            sample = tree.Tree({f"real/plumbd/{path}": f'#include "{header}"\n'})
             return len(check_store_folders(parse_rules("shared nodes/base"), sample))
 
-        for header in ["nodes/a/core/x.h", "real/process/stores/a/kind.h"]:
+        for header in ["nodes/a/core/x.h", "real/plumbd/stores/a/kind.h"]:
             self.assertEqual(count("main.cc", header), 1)
             self.assertEqual(count("stores/b/kind.cc", header), 1)
             self.assertEqual(count("stores/a/kind.cc", header), 0)
             self.assertEqual(count("stores/table.cc", header), 0)
-        for header in ["nodes/base/ids.h", "real/process/stores/table.h"]:
+        for header in ["nodes/base/ids.h", "real/plumbd/stores/table.h"]:
             self.assertEqual(count("main.cc", header), 0)
 
     def test_a_subfolder_without_a_build_file_belongs_to_its_library(self):
@@ -302,7 +302,7 @@ class BadSamples(unittest.TestCase):
         self.assertIn("not for", check_foreign(rules, "nodes/a/core", "json/x.h"))
 
     def test_findings_have_line_numbers(self):
-        findings = self.findings("nodes/raft/raft.cc", '\n\n#include "sim/net.h"\n')
+        findings = self.findings("nodes/raft/raft.cc", '\n\n#include "sim/clock.h"\n')
         self.assertTrue(findings[0].startswith("nodes/raft/raft.cc:3: "), findings)
 
     def test_bad_links(self):

@@ -31,7 +31,7 @@ def below(tests: list[Test], *folders: str | Path) -> list[Test]:
 def tests_of_module(tests: list[Test], module: Path) -> list[Test]:
     """Those in its folder of tests/, otherwise those that its README names. The tests of the first
     tier suffice if there are any."""
-    found = below(tests, f"tests/{module}", "tests/" + "_".join(module.parts))
+    found = below(tests, f"tests/{module}")
     if not found and not below(tests, module) and (module / "README.md").exists():
         readme = (module / "README.md").read_text("utf-8")
         found = below(tests, *re.findall(r"`(tests/[\w./]+|scenarios/suites/[\w-]+)`", readme))

@@ -12,7 +12,7 @@
 #include "scenarios/stores/etcd/workloads/snapshots_workload.h"
 #include "scenarios/stores/etcd/workloads/workloads.h"
 #include "scenarios/stores/raft/replica_of.h"
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 
 namespace plumbline::scenarios {
 namespace {

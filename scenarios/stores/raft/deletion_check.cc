@@ -8,8 +8,8 @@
 #include "nodes/raft/describe.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/member_file.h"
-#include "scenarios/invariants/majority.h"
 #include "scenarios/spec/fault_kinds.h"
+#include "scenarios/stores/invariants/majority.h"
 #include "scenarios/stores/raft/raft_cluster.h"
 
 namespace plumbline::scenarios {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "scenarios/invariants/all_groups.h"
+#include "scenarios/stores/invariants/all_groups.h"
 
 namespace plumbline::scenarios {
 

@@ -7,7 +7,7 @@
 #include "nodes/replica/replica.h"
 #include "scenarios/stores/raft/file_owners.h"
 #include "scenarios/stores/raft/replica_system.h"
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 
 namespace plumbline::scenarios {
 namespace {

@@ -14,7 +14,7 @@
 #include "nodes/storage/states.h"
 #include "scenarios/run/reasons.h"
 #include "scenarios/stores/raft/duties.h"
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 
 namespace plumbline::scenarios {
 namespace {

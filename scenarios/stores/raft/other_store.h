@@ -4,7 +4,7 @@
 
 #include "nodes/replica/options.h"
 #include "scenarios/stores/raft/replica_system.h"
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 
 namespace plumbline::scenarios {
 

@@ -10,12 +10,12 @@
 #include "nodes/replica/replica.h"
 #include "scenarios/client/operator.h"
 #include "scenarios/cluster/group.h"
-#include "scenarios/invariants/all_groups.h"
 #include "scenarios/run/sim_cluster.h"
+#include "scenarios/stores/invariants/all_groups.h"
 #include "scenarios/stores/raft/deletion_check.h"
 #include "scenarios/stores/raft/planned_cost.h"
 #include "scenarios/stores/raft/replica_system.h"
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 
 namespace plumbline::scenarios {
 

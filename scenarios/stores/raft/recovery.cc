@@ -5,8 +5,8 @@
 
 #include "nodes/raft/describe.h"
 #include "nodes/raft/membership.h"
-#include "scenarios/invariants/majority.h"
 #include "scenarios/run/stuck.h"
+#include "scenarios/stores/invariants/majority.h"
 #include "scenarios/stores/raft/raft_cluster.h"
 
 namespace plumbline::scenarios {

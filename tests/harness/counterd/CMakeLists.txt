@@ -1,3 +1,3 @@
 add_executable(counterd main.cc)
-target_link_libraries(counterd PRIVATE real_process)
+target_link_libraries(counterd PRIVATE real_plumbd)
 target_compile_options(counterd PRIVATE -O0)

@@ -4,9 +4,9 @@
 #include <cstdio>
 #include <memory>
 
-#include "real/process/replica_process.h"
-#include "real/process/signals.h"
-#include "tests/nodes_replica/counter.h"
+#include "real/plumbd/replica_process.h"
+#include "real/plumbd/signals.h"
+#include "tests/nodes/replica/counter.h"
 
 int main(int argc, char** argv) {
   using namespace plumbline;

@@ -8,10 +8,10 @@
 #include "nodes/client/admin.h"
 #include "nodes/client/kv_client.h"
 #include "real/asio/address.h"
-#include "real/harness/store_process.h"
-#include "tests/harness/replica_flags.h"
+#include "scenarios/processes/store_process.h"
 #include "tests/harness/slow/support.h"
 #include "tests/real/support.h"
+#include "tests/scenarios/processes/replica_flags.h"
 
 namespace plumbline::harness {
 namespace {

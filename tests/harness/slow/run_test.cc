@@ -1,6 +1,6 @@
 // A whole run on processes, from the scenario to the verdict.
 
-#include "real/harness/real_run.h"
+#include "scenarios/processes/real_run.h"
 
 #include <signal.h>
 

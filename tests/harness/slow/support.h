@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "nodes/client/kv_client.h"
-#include "real/harness/process_cluster.h"
+#include "scenarios/processes/process_cluster.h"
 #include "scenarios/stores/map/map_system.h"
 #include "tests/real/support.h"
 

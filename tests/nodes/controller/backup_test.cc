@@ -7,7 +7,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "nodes/controller/restore.h"
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 #include "tests/nodes/controller/served_store.h"
 #include "tests/nodes/storage/crashes.h"
 #include "tests/nodes/storage/one_engine.h"

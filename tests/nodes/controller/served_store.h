@@ -12,7 +12,7 @@
 #include "network/http1/client.h"
 #include "network/http1/events.h"
 #include "nodes/controller/node.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::controller::test {
 

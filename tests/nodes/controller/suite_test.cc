@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "scenarios/explore/seed_job.h"
+#include "scenarios/campaign/seed_job.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/stores/controller/controller_system.h"
 

@@ -12,7 +12,7 @@
 #include "nodes/base/little_endian.h"
 #include "nodes/etcd/node.h"
 #include "tests/checker/support/cases.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::etcd {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "nodes/etcd/state/machine.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::etcd::test {
 

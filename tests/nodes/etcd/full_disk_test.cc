@@ -6,7 +6,7 @@
 
 #include "nodes/etcd/node.h"
 #include "tests/nodes/etcd/maintained_store.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::etcd {
 namespace {

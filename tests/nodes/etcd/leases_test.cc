@@ -15,7 +15,7 @@
 #include "nodes/etcd/node.h"
 #include "nodes/world/node_streams.h"
 #include "tests/nodes/etcd/streams_fixture.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::etcd::streams_test {
 namespace {

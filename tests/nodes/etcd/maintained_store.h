@@ -17,7 +17,7 @@
 #include "nodes/etcd/node.h"
 #include "nodes/etcd/state/engine_backend.h"
 #include "tests/nodes/etcd/elect.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::etcd {
 

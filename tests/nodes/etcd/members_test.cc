@@ -12,7 +12,7 @@
 #include "nodes/etcd/mvcc/memory_backend.h"
 #include "nodes/etcd/node.h"
 #include "tests/nodes/etcd/elect.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::etcd {
 namespace {

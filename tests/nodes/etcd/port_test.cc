@@ -10,7 +10,7 @@
 
 #include "nodes/etcd/node.h"
 #include "tests/network/http2/raw_client.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::etcd {
 namespace {

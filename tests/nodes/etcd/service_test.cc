@@ -14,7 +14,7 @@
 #include "network/http2/client.h"
 #include "nodes/etcd/node.h"
 #include "tests/nodes/etcd/elect.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::etcd {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "nodes/etcd/node.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::etcd {
 namespace {

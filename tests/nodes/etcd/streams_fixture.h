@@ -11,7 +11,7 @@
 #include "network/etcd/messages.pb.h"
 #include "network/http2/client.h"
 #include "nodes/etcd/node.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::etcd::streams_test {
 

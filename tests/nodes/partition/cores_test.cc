@@ -13,8 +13,8 @@
 #include "nodes/partition/placement/life_cycle.h"
 #include "nodes/partition/placement/map.h"
 #include "nodes/partition/placement/range.h"
-#include "scenarios/model/cores.h"
-#include "scenarios/model/engine.h"
+#include "scenarios/stores/model/cores.h"
+#include "scenarios/stores/model/engine.h"
 
 namespace plumbline::partition {
 namespace {

@@ -14,7 +14,7 @@
 #include "nodes/partition/client/client.h"
 #include "nodes/partition/node.h"
 #include "nodes/world/address.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::partition {
 

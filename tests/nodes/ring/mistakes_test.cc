@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "nodes/ring/repair.h"
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 #include "tests/nodes/ring/small_ring.h"
 
 namespace plumbline::ring {

@@ -3,11 +3,11 @@
 #include <set>
 #include <string>
 
-#include "scenarios/explore/seed_job.h"
-#include "scenarios/model/engine.h"
-#include "scenarios/model/ring_model.h"
+#include "scenarios/campaign/seed_job.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/stores/model/engine.h"
+#include "scenarios/stores/model/ring_model.h"
 #include "scenarios/stores/ring/ring_system.h"
 
 namespace plumbline::scenarios {

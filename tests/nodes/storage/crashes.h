@@ -14,7 +14,8 @@ namespace plumbline::storage {
 struct Crash {
   const char* name;
   sim::CrashKind kind;
-  // What becomes of unsynced bytes and names: the outcome of "disk.temper" in sim/power_loss.cc.
+  // What becomes of unsynced bytes and names: the outcome of "disk.temper" in
+  // sim/disk/power_loss.cc.
   std::uint64_t temper = 0;
 
   // For a simulation in which `node` always loses its power like this.

@@ -6,8 +6,8 @@
 #include <functional>
 #include <string>
 
+#include "tests/nodes/replica/cluster.h"
 #include "tests/nodes/storage/crashes.h"
-#include "tests/nodes_replica/cluster.h"
 
 namespace plumbline::storage {
 

@@ -6,7 +6,7 @@
 #include <iterator>
 #include <string>
 
-#include "real/process/stores/etcd/etcd_settings.h"
+#include "real/plumbd/stores/etcd/etcd_settings.h"
 
 namespace plumbline::process {
 namespace {

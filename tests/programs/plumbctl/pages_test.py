@@ -25,7 +25,7 @@ DEV = """#!/bin/sh
 program=$1
 shift
 case $program in
-  cluster) exec {root}/real/ctl/cluster {programs} "$@" ;;
+  cluster) exec {root}/real/plumbctl/cluster {programs} "$@" ;;
   *) exec {programs}/$program "$@" ;;
 esac
 """

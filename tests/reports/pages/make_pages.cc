@@ -5,8 +5,8 @@
 #include <fstream>
 #include <string>
 
-#include "reports/check_page.h"
-#include "reports/run_page.h"
+#include "reports/run/check_page.h"
+#include "reports/run/run_page.h"
 #include "tests/reports/check_fixture.h"
 #include "tests/reports/diagram_fixture.h"
 

@@ -1,2 +1,2 @@
 plumbline_tests(test_scenarios_defaults
-  DEPS real_process scenarios_controller scenarios_mvcc scenarios_partition scenarios_ring)
+  DEPS real_plumbd scenarios_controller scenarios_mvcc scenarios_partition scenarios_ring)

@@ -2,9 +2,9 @@
 
 #include <string>
 
-#include "scenarios/programs/failures/message.h"
 #include "scenarios/run/identity.h"
-#include "sim/frames/hangs.h"
+#include "scenarios/subjects/common/failures/message.h"
+#include "sim/linux/debug/frames/hangs.h"
 
 namespace plumbline::programs {
 namespace {

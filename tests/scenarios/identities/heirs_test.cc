@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "reports/acceptances.h"
-#include "reports/tracking.h"
+#include "reports/campaign/acceptances.h"
+#include "reports/campaign/tracking.h"
 
 namespace plumbline::reports {
 namespace {

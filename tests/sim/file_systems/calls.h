@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "real/harness/hosts/handle.h"
+#include "scenarios/processes/launch/handle.h"
 
 namespace plumbline::oracle {
 

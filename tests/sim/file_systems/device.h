@@ -14,7 +14,7 @@
 #include <thread>
 #include <vector>
 
-#include "real/harness/hosts/handle.h"
+#include "scenarios/processes/launch/handle.h"
 
 namespace plumbline::oracle {
 

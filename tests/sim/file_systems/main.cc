@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "nodes/base/hash.h"
-#include "sim/hosts/trial_boot.h"
-#include "sim/supervisor/supervisor.h"
+#include "sim/linux/hosts/trial_boot.h"
+#include "sim/linux/supervisor/supervisor.h"
 #include "tests/sim/file_systems/outcomes.h"
 #include "tests/sim/file_systems/sequences.h"
 

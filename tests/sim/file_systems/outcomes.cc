@@ -10,9 +10,9 @@
 #include <optional>
 #include <stdexcept>
 
-#include "sim/crash_states.h"
-#include "sim/hosts/hosts.h"
-#include "sim/supervisor/host_protocol.h"
+#include "sim/disk/crash_states.h"
+#include "sim/linux/hosts/hosts.h"
+#include "sim/linux/protocol/host_protocol.h"
 
 namespace plumbline::oracle {
 namespace {

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "real/harness/hosts/loop_disk.h"
+#include "scenarios/processes/hosts/loop_disk.h"
 #include "tests/sim/file_systems/calls.h"
 #include "tests/sim/file_systems/device.h"
 #include "tests/sim/file_systems/state.h"

@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 
 namespace plumbline::oracle {
 

@@ -1,4 +1,4 @@
-// Single rules. The model `witness` checks them together (tests/scenarios_model).
+// Single rules. The model `witness` checks them together (tests/scenarios/stores/model).
 
 #include "nodes/raft/witness/witness.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/invariants/all_groups.h"
+#include "scenarios/stores/invariants/all_groups.h"
 #include "tests/nodes/replica/hosted/store.h"
 
 namespace plumbline::replica::test {

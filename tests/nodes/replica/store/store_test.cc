@@ -10,7 +10,7 @@
 #include "nodes/partition/node.h"
 #include "nodes/ring/discovery/node.h"
 #include "scenarios/stores/raft/replica_system.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::replica::test {
 namespace {

@@ -5,7 +5,7 @@
 #include "network/http2/client.h"
 #include "nodes/map/node.h"
 #include "nodes/service/raft_front/raft_front.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/replica/cluster.h"
 
 namespace plumbline::service {
 namespace {

@@ -13,7 +13,7 @@
 #include "nodes/map/survey/survey.h"
 #include "nodes/replica/replica.h"
 #include "nodes/service/directory/start.h"
-#include "sim/disk_state.h"
+#include "sim/disk/disk_state.h"
 #include "sim/world.h"
 
 namespace plumbline::salvage {

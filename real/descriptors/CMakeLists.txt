@@ -1,1 +1,0 @@
-plumbline_room(real_descriptors)

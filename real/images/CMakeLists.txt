@@ -1,2 +1,0 @@
-plumbline_room(real_images DEPS nodes_base real_descriptors)
-target_link_libraries(real_images PRIVATE nodes_json archive nettle)

@@ -1,9 +1,0 @@
-#pragma once
-
-#include "real/process/store_kind.h"
-
-namespace plumbline::process {
-
-extern const StoreKind kMvccKind;
-
-}  // namespace plumbline::process

@@ -1,1 +1,0 @@
-plumbline_room(scenarios_assertions DEPS scenarios_run plumbline_reports nodes_json real_inputs)

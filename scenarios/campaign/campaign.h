@@ -1,0 +1,126 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "scenarios/campaign/fork_pool.h"
+#include "scenarios/campaign/line_file.h"
+#include "scenarios/campaign/seed_job.h"
+
+namespace plumbline::scenarios {
+
+// Part `index` (from 1) of `count`: takes each count-th seed, so that a shard that is cut short has
+// still seen a fair sample.
+struct Shard {
+  std::uint64_t index = 1;
+  std::uint64_t count = 1;
+
+  bool has(std::uint64_t number) const { return number % count == index - 1; }
+  // How many of the numbers from 0 to `numbers` - 1 it has.
+  std::uint64_t share_of(std::uint64_t numbers) const {
+    return numbers / count + (numbers % count >= index ? 1 : 0);
+  }
+};
+
+struct CampaignOptions {
+  const Systems* systems = nullptr;  // that have completed the scenarios; outlive the campaign
+  std::vector<SeedJob> regressions;  // run first: shrunk runs of bugs that were fixed
+  std::vector<Scenario> suite;       // seed number n runs scenario n modulo their number
+  std::uint64_t first_seed = 1;
+  std::uint64_t count = 1000;
+  Shard shard;
+  std::string out;
+  std::string plant;
+  std::uint64_t determinism_percent = 0;
+  std::uint64_t time_budget_seconds = 0;  // 0: none
+  std::uint64_t failures_max = 0;         // 0: do not stop
+  ForkPool::Options pool;
+  bool guided = false;  // `count` runs of a GuidedSearch take the place of the seeds
+  // Now and then gets a line about a run of a program that takes long.
+  std::function<void(const std::string&)> on_slow_seed = {};
+  bool runs_all_cases = false;  // of the crash points, in place of `count` seeds
+
+  // The campaign then ends with the last case of the scenario, if that comes before `count`.
+  bool has_crash_points() const { return suite.size() == 1 && suite.front().has_crash_points(); }
+};
+
+struct CampaignProgress {
+  std::uint64_t done = 0;  // with those found in results.jsonl
+  std::uint64_t failures = 0;
+  // Of the corpus of another build: entries that still reach their signature, and the others.
+  std::uint64_t entries_kept = 0;
+  std::uint64_t entries_dropped = 0;
+  // The names of the runs that an interrupt has cut short. They have no line.
+  std::vector<std::string> abandoned = {};
+  // About the failures whose second run has met the time limit.
+  std::vector<std::string> notes = {};
+  std::uint64_t skipped = 0;  // those of `done` that were found in results.jsonl
+  // With crash points: all of them, and those whose cases have a line as far as they are this
+  // shard's.
+  std::uint64_t points = 0;
+  std::uint64_t points_done = 0;
+  std::uint64_t points_begun = 0;  // at least one of their cases
+  std::uint64_t groups = 0;
+  std::uint64_t groups_done = 0;  // with one of `points_done`
+};
+
+// The job of one seed of the campaign.
+SeedJob job_of_seed(const CampaignOptions& options, std::uint64_t seed);
+// Which runs are run twice depends only on this seed, so all shards and resumptions agree.
+bool checks_determinism(const CampaignOptions& options, std::uint64_t seed);
+
+// Runs a suite's seeds, each in a process of its own, and appends a line per seed to results.jsonl
+// as it ends. A seed that has a line there, of the same scenario and build, is not run again. What
+// the lines add up to is read from the file by `reports`.
+class Campaign {
+ public:
+  explicit Campaign(CampaignOptions options) : options_(std::move(options)) {}
+
+  // Errors: kIo when results cannot be written. Once `interrupted` holds, running seeds get two
+  // seconds to end. Those of a program then get a line only if they have already failed.
+  Status run(const std::function<bool()>& interrupted,
+             const std::function<void(const CampaignProgress&)>& tick);
+  const CampaignProgress& progress() const { return progress_; }
+
+  // The verdict of a job whose process ended without an answer.
+  static std::string line_of_dead_job(const SeedJob& job, const JobEnd& end);
+
+ private:
+  Status open_results();
+  void search(ForkPool::Options limits, const std::function<bool()>& stop,
+              const std::function<void()>& tick);
+  // Jobs are numbered over regressions and seeds together.
+  std::optional<std::pair<std::uint64_t, SeedJob>> next_job();
+  SeedJob job(std::uint64_t number) const;
+  bool is_mine(std::uint64_t number) const;
+  // False after the last case.
+  bool draw_crash(std::uint64_t number);
+  void count_points();
+  void count_saved_assertions(const std::string& line);
+  void complete_traces(const std::string& line, ForkPool& pool);
+  void record(std::string line, std::uint64_t cpu_us, ForkPool& pool);
+
+  CampaignOptions options_;
+  CampaignProgress progress_;
+  std::uint64_t next_ = 0;
+  bool has_last_case_ = false;  // all cases of the crash points have been drawn
+  std::set<std::string> have_;  // the runs whose lines are there already
+  // Of the crash points that have failed so far, and of the assertions that have enough saved runs.
+  std::set<std::string> identities_;
+  std::map<std::string, std::size_t> saved_runs_;  // of assertions, by identity
+  // Of the jobs that have no line yet, and of the newest one.
+  std::map<std::uint64_t, CrashSeed> open_points_;
+  CrashSeed points_drawn_;
+  std::set<std::int64_t> points_begun_;
+  LineFile results_;
+  Status written_;  // the first error ends the campaign
+};
+
+// Continues `hash` with all that the scenarios say.
+std::uint64_t suite_hash(const std::vector<Scenario>& suite, std::uint64_t hash = 0);
+
+}  // namespace plumbline::scenarios

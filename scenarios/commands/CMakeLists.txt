@@ -1,1 +1,0 @@
-plumbline_room(scenarios_commands DEPS scenarios_crash_points scenarios_servers)

@@ -1,2 +1,0 @@
-plumbline_room(scenarios_crash_points DEPS scenarios_system plumbline_sim plumbline_reports
-  nodes_json real_inputs)

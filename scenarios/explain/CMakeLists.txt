@@ -1,0 +1,2 @@
+plumbline_room(scenarios_explain DEPS plumbline_checker reports_story scenarios_campaign
+  scenarios_workload)

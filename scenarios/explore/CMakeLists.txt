@@ -1,2 +1,0 @@
-plumbline_room(scenarios_explore DEPS scenarios_run scenarios_system scenarios_spec scenarios_workload
-  scenarios_failures plumbline_sim sim_stack plumbline_reports reports_story nodes_fiber nodes_json)

@@ -1,0 +1,1 @@
+plumbline_room(scenarios_command DEPS scenarios_simulated_script)

@@ -1,0 +1,2 @@
+plumbline_room(scenarios_crash_points DEPS scenarios_system plumbline_sim plumbline_reports
+  nodes_json sim_inputs)

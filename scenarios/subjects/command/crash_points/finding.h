@@ -1,0 +1,31 @@
+#pragma once
+
+#include <string>
+
+#include "scenarios/subjects/command/crash_points/call_log.h"
+#include "scenarios/subjects/command/crash_points/cause.h"
+
+// What a report says about a wrong disk. `folder` is that of call_text.h.
+namespace plumbline::crash {
+
+inline constexpr const char* kCrashFile = "crash.json";
+
+struct Finding {
+  std::string cause;         // for the identity: the same for all disks with this mistake
+  std::string sentence;      // continues "the check fails "
+  std::string json;          // for kCrashFile; see reports/FORMAT.md
+  std::string callers = {};  // lines with the stack of each blamed call that has one
+};
+
+// `is_recovery`: the log is that of a recovery from an earlier loss of power.
+Finding explain_power_loss(const CallLog& log, std::size_t point, const Cause& cause,
+                           bool is_recovery, const std::string& folder);
+
+// What lies between the end of a work in which a call has failed, and its check.
+enum class Afterwards { kRestart, kRestartFromCache, kLossOfPower, kLossAfterRecovery };
+
+// REQUIRES: the log has the call `index`.
+Finding explain_failed_call(const CallLog& log, std::size_t index, sim::CallFailure::Kind failure,
+                            Afterwards afterwards, const std::string& folder);
+
+}  // namespace plumbline::crash

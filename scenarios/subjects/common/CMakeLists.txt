@@ -1,0 +1,1 @@
+plumbline_room(scenarios_subjects DEPS scenarios_run sim_inputs sim_linux)

@@ -1,0 +1,1 @@
+plumbline_room(scenarios_assertions DEPS scenarios_run plumbline_reports nodes_json sim_inputs)

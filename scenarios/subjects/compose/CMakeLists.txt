@@ -1,0 +1,1 @@
+plumbline_room(scenarios_compose DEPS real_command_line scenarios_script sim_images sim_linux)

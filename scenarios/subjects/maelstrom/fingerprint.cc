@@ -1,0 +1,19 @@
+#include "scenarios/subjects/maelstrom/fingerprint.h"
+
+#include "sim/linux/inputs/folder_view.h"
+#include "sim/simulated_code.h"
+
+namespace plumbline::programs {
+
+real::Inputs inputs_at(const scenarios::ProgramSpec& program, const std::set<std::string>& paths) {
+  const sim::OutsideScope outside;
+  const real::FolderView view = real::view_of(program.folder, program.shown_as);
+  real::Inputs inputs;
+  for (const std::string& shown : paths) {
+    const std::string path = view.real_path(shown);
+    inputs[path] = real::hash_input(path);
+  }
+  return real::named_from(program.folder, inputs);
+}
+
+}  // namespace plumbline::programs

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "nodes/fiber/sync.h"
+#include "real/asio/loop.h"
+#include "scenarios/processes/launch/process_tree.h"
+
+namespace plumbline::harness {
+
+// A process that reads lines from one pipe, and writes lines to another. It ends with this object.
+class ClientPipes {
+ public:
+  // Errors: kNotFound, kIo.
+  static Result<std::unique_ptr<ClientPipes>> start(real::EventLoop& loop, ChildOptions options);
+  // Only the pipes, which it enters in `options`. Their ends stay open as long as
+  // ends_of_process() has an owner.
+  static Result<std::unique_ptr<ClientPipes>> open(real::EventLoop& loop, ChildOptions& options);
+  std::shared_ptr<const void> ends_of_process() const { return ends_; }
+
+  // REQUIRES: the line fits into a pipe.
+  void send(const std::string& line);
+  bool has_read_all() const;
+  void close_input() { input_ = Handle(-1); }
+  // Waits until `deadline` for whole lines. It also returns more than a line may have.
+  std::optional<std::string> receive(Yield& yield, Tasks& tasks, Instant deadline);
+  // What has arrived of the next line.
+  const std::string& unfinished() const { return received_; }
+
+ private:
+  ClientPipes(real::EventLoop& loop, int output) : output_(loop.context(), output) {}
+
+  Handle input_{-1};
+  // Its input and output. They stay open here, so that a write never meets a closed pipe.
+  std::shared_ptr<std::pair<Handle, Handle>> ends_;
+  boost::asio::posix::stream_descriptor output_;
+  std::string received_;
+  std::unique_ptr<ProcessTree> process_;
+};
+
+}  // namespace plumbline::harness

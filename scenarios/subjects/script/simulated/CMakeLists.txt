@@ -1,0 +1,3 @@
+plumbline_room(scenarios_simulated_script DEPS plumbline_reports plumbline_sim scenarios_compose
+  scenarios_crash_points scenarios_processes scenarios_subjects scenarios_swarm
+  scenarios_test_results sim_hosts)

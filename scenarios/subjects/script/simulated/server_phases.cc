@@ -1,0 +1,138 @@
+// The part of ServerCluster that drives the run of its script, and tells it who leads.
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <string>
+
+#include "scenarios/processes/launch/host_paths.h"
+#include "scenarios/subjects/script/script_phases.h"
+#include "scenarios/subjects/script/simulated/server_cluster.h"
+#include "sim/simulated_code.h"
+#include "sim/vitals.h"
+
+namespace plumbline::servers {
+namespace {
+
+constexpr trace::Kind kFaultsBegin{"run.faults_begin", "the servers are ready; the faults begin"};
+
+constexpr Duration kWatchEvery = milliseconds(50);
+
+// The service of Antithesis would declare the assertions of the code there.
+constexpr const char* kCatalogFolder = "/opt/antithesis/catalog";
+
+bool has_code_for_catalog(const std::string& root) {
+  const sim::OutsideScope outside;
+  return harness::open_on_host(root, kCatalogFolder, O_PATH).get() >= 0;
+}
+
+}  // namespace
+
+bool ServerCluster::take_over_phases(scenarios::Nemesis& nemesis,
+                                     const std::function<void()>& end_faults) {
+  nemesis_ = &nemesis;
+  end_faults_ = end_faults;
+  return true;
+}
+
+// No event runs afterwards, so the nemesis may end here.
+Status ServerCluster::run_preflight() {
+  scenarios::Nemesis idle(*this, {});
+  nemesis_ = &idle;
+  start_everything();
+  const auto has_passed = [this] { return run_ && run_->phase() == Phase::kFaults; };
+  simulation().run_until(has_passed);
+  nemesis_ = nullptr;
+  if (has_passed()) return try_own_check();
+  std::optional<programs::Failure> failed = failure();
+  if (failed && failed->verdict == scenarios::RunVerdict::kLiveness)
+    failed->stacks = take_stacks({});
+  const std::string text = failed ? harness::explain_early_failure(*failed, kLogFolder)
+                                  : "the start of the servers was cut short";
+  return Error{Errc::kInvalid, text + remarks_.lines() + tally_.lines()};
+}
+
+void ServerCluster::begin_run() {
+  const auto start_clients = [this] {
+    for (const NodeId node : nodes()) {
+      if (has_code_for_catalog(commands_->hosts().root_of(node)))
+        tally_.expect_catalog(simulation().name(node), std::string("has ") + kCatalogFolder);
+    }
+    for (const scenarios::ClientSlot& slot : clients())
+      simulation().start(NodeId(kFirstClient + slot.id - 1));
+  };
+  if (has_test_commands()) prepare_commands();
+  run_ = std::make_unique<harness::ScriptRun>(harness::ScriptWorld{
+      *this, scenario(), recorder(), *script_, script_clients_, server_->addresses, clients(),
+      fault_periods(), kLogFolder, file().declared().start_within, start_clients, end_faults_,
+      [this](NodeId node) { return disk_was_damaged(node); },
+      [this](std::size_t period) { return encounters_->count(period) > 0; }, store_observer_,
+      [this] { return encounters_->describe(); }});
+  run_->lead(*nemesis_);
+  encounters_.emplace(
+      *this, nemesis_->torment(),
+      scenarios::Encounters::Options{
+          // Without clients, a service may write all its data when it starts.
+          .counts_writes_of =
+              [this](NodeId node) { return has_test_commands() || run_->counts_writes_of(node); },
+          .data_prefix = area_of({}).prefix,
+          .on_io_error = [this](NodeId node) { run_->note_io_error(node); },
+          .on_lost_write = [this](NodeId node) { run_->note_damage(node); }});
+}
+
+void ServerCluster::watch() {
+  is_interrupted_ = sim::vitals != nullptr && sim::vitals->is_interrupted;
+  if (is_interrupted_) return simulation().abort_run("an interrupt");
+  for (auto& [node, state] : nodes_state_) {
+    if (!simulation().is_up(node)) continue;
+    launch_if_due(node);
+    state.logs.follow(commands_->hosts().root_of(node), node, file().declared().logs,
+                      [this, host = node](const std::string& name, const std::string& bytes) {
+                        const std::string own = file().name_of(host) + name.substr(name.find('.'));
+                        commands_->add_output(host, kLogFolder + ("/" + own) + ".log", bytes);
+                      });
+  }
+  if (crash_run_) watch_crash_points();
+  const Phase before = run_->phase();
+  run_->step();
+  if (before != Phase::kFaults && run_->phase() == Phase::kFaults) simulation().tell(kFaultsBegin);
+  if (run_->must_stop())
+    return simulation().abort_run(failure() ? failure()->property
+                                            : "the time for the final phase is up");
+  at(now() + kWatchEvery, [this] { watch(); });
+}
+
+void ServerCluster::at_end() {
+  if (run_) run_->stop();
+}
+
+// Whether the run waits for news of this node.
+bool ServerCluster::is_awaited(NodeId node) const {
+  if (!is_up(node)) return false;
+  if (run_->phase() < Phase::kFaults)
+    return !script_->is_ready(node) || (file().knows_leader() && !leader());
+  const auto wait = nemesis_->waits_for();
+  const bool hunts = std::ranges::any_of(fault_periods(), [](const auto& period) {
+    return period.fault.kind == FaultKind::kLeaderHunt && period.ended == TrueTime::never();
+  });
+  if (file().knows_leader() &&
+      (hunts || wait == scenarios::Nemesis::Wait::kFailover || (wait && !leader())))
+    return true;
+  const TrueTime since = harness::calm_since(fault_periods());
+  return script_->is_joining(node) || (since <= now() && !script_->is_ready_since(node, since));
+}
+
+std::optional<NodeId> ServerCluster::leader_from(NodeId node) const {
+  return store_observer_ != nullptr ? store_observer_->leader() : script_->leaders().current(node);
+}
+
+bool ServerCluster::has_failed_over(const Fault& fault) const {
+  return has_script_clients() ? script_->has_failed_over(fault) : Cluster::has_failed_over(fault);
+}
+
+void ServerCluster::fault_started(const Fault& fault) {
+  script_->note_fault();
+  SimCluster::fault_started(fault);
+}
+
+}  // namespace plumbline::servers

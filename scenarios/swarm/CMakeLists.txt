@@ -1,0 +1,1 @@
+plumbline_room(scenarios_swarm DEPS nodes_base scenarios_spec scenarios_system)

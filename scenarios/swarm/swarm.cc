@@ -1,0 +1,162 @@
+#include "scenarios/swarm/swarm.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "nodes/base/assert.h"
+#include "scenarios/spec/fault_kinds.h"
+#include "scenarios/spec/scenario_file.h"
+#include "scenarios/swarm/swarm_faults.h"
+#include "scenarios/swarm/swarm_moments.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+constexpr std::uint64_t kMillion = 1'000'000;
+// Most kinds that are on are so lightly, and one now and then dominates its seed.
+constexpr std::uint64_t kWeights[] = {1, 1, 2, 6};
+
+std::int64_t between(KeyedRandom& random, const Key& key, Range range) {
+  const auto span = static_cast<std::uint64_t>(range.high - range.low) + 1;
+  return range.low + static_cast<std::int64_t>(random.below(key, span));
+}
+
+// A spread keeps two ends within what the suite allows: some seeds have a steady network, others a
+// wild one.
+Range narrowed(KeyedRandom& random, const std::string& path, Range range) {
+  const std::int64_t high = between(random, Key("swarm.range.high", path), range);
+  return {between(random, Key("swarm.range.low", path), {range.low, high}), high};
+}
+
+void fix_ranges(Scenario& scenario, KeyedRandom& random) {
+  for_each_range(scenario, [&](const std::string& path, Range& range, Drawn drawn) {
+    if (range.low == range.high || drawn == Drawn::kKept) return;
+    range = drawn == Drawn::kNarrowed ? narrowed(random, path, range)
+                                      : Range(between(random, Key("swarm.range", path), range));
+  });
+}
+
+void choose_workloads(std::vector<WorkloadSpec>& workloads, KeyedRandom& random) {
+  std::vector<WorkloadSpec> chosen;
+  for (std::size_t i = 0; i < workloads.size(); ++i) {
+    const auto on_ppm = static_cast<std::uint64_t>(std::exchange(workloads[i].on_ppm, kMillion));
+    if (on_ppm == kMillion || random.chance(Key("swarm.workload").with(i), on_ppm)) {
+      chosen.push_back(workloads[i]);
+    }
+  }
+  if (chosen.empty() && !workloads.empty()) chosen.push_back(workloads.front());
+  workloads = std::move(chosen);
+}
+
+// Which kinds are on in this seed: whole families at a time, then one by one.
+std::vector<FaultKind> kinds_on(const std::vector<FaultKind>& allowed, const Swarm& swarm,
+                                KeyedRandom& random) {
+  const auto on_ppm = static_cast<std::uint64_t>(swarm.on_ppm);
+  std::set<FaultFamily> on_families;
+  for (const FaultFamily family :
+       {FaultFamily::kNetwork, FaultFamily::kProcess, FaultFamily::kClock, FaultFamily::kDisk,
+        FaultFamily::kMembership, FaultFamily::kClient}) {
+    const std::uint64_t family_ppm = on_ppm + (kMillion - on_ppm) / 2;
+    if (random.chance(Key("swarm.family", name_of(family)), family_ppm)) on_families.insert(family);
+  }
+  // A scenario that names mistakes of an operator is about them.
+  on_families.insert(FaultFamily::kOperator);
+  std::vector<FaultKind> on;
+  for (const FaultKind kind : allowed) {
+    const bool drawn = random.chance(Key("swarm.kind", name_of(kind)), on_ppm);
+    const bool by_chance = drawn && on_families.count(family_of(kind)) != 0;
+    if (by_chance || (swarm.damage_once && damages(kind))) on.push_back(kind);
+  }
+  if (on.empty() && !allowed.empty()) {
+    on.push_back(allowed[random.below(Key("swarm.kind_at_least"), allowed.size())]);
+  }
+  return on;
+}
+
+std::vector<WeightedKind> weighted(const std::vector<FaultKind>& kinds, KeyedRandom& random) {
+  std::vector<WeightedKind> result;
+  for (const FaultKind kind : kinds) {
+    const std::uint64_t pick =
+        random.below(Key("swarm.weight", name_of(kind)), std::size(kWeights));
+    result.push_back({kind, kWeights[pick]});
+  }
+  return result;
+}
+
+// Nothing then explains a failed request, not even the network's usual losses and delays.
+void remove_faults(Scenario& drawn) {
+  drawn.faults.clear();
+  drawn.network.loss_ppm = drawn.network.slow_ppm = 0;
+  for (WorkloadSpec& workload : drawn.workloads) workload.stall_ppm = 0;
+}
+
+// A scenario demands an effect of its own faults, and of all kinds if each seed must have them.
+std::vector<FaultKind> kinds_by_chance(const Scenario& drawn, const std::vector<Fault>& own) {
+  std::set<FaultKind> kinds(drawn.drawn_kinds.begin(), drawn.drawn_kinds.end());
+  const bool may_lack_kinds = std::cmp_less(drawn.swarm->on_ppm, kMillion);
+  for (const Fault& fault : drawn.faults) {
+    const bool is_extra = fault.kind == FaultKind::kLostAnswer ||
+                          fault.kind == FaultKind::kDiskCallError ||
+                          (fault.kind == FaultKind::kDiskFull && fault.amount == 2);
+    if ((may_lack_kinds || is_extra) && std::ranges::count(own, fault.kind, &Fault::kind) == 0)
+      kinds.insert(fault.kind);
+  }
+  return {kinds.begin(), kinds.end()};
+}
+
+}  // namespace
+
+std::vector<FaultKind> allowed_kinds(const Scenario& scenario) {
+  PLUMB_ASSERT(scenario.swarm.has_value());
+  std::vector<FaultKind> allowed = scenario.swarm->kinds;
+  if (allowed.empty()) allowed = scenario.swarm->default_kinds;
+  if (allowed.empty()) {
+    for (const FaultShape& shape : fault_shapes()) {
+      const bool membership =
+          shape.family == FaultFamily::kMembership && scenario.cluster.spares.high == 0;
+      if (is_drawn_unnamed(shape.kind) && !membership) allowed.push_back(shape.kind);
+    }
+  }
+  const std::int64_t nodes = scenario.cluster.nodes.high;
+  const std::int64_t spares = scenario.cluster.spares.high;
+  // A cluster of two or less cannot spare a node. But a paced server may stay down after damage.
+  const bool is_paced = scenario.on_hosts().pacing.has_value();
+  std::erase_if(allowed, [&](FaultKind kind) {
+    const std::int64_t needed =
+        may_cost_the_node(kind) && !is_paced ? 3 : shape_of(kind).nodes_min();
+    return nodes < needed || spares < shape_of(kind).spares_min();
+  });
+  return allowed;
+}
+
+Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
+  Scenario drawn = suite_scenario;
+  fix_ranges(drawn, random);
+  choose_workloads(drawn.workloads, random);
+  if (!drawn.swarm) return drawn;
+  drawn.reload = drawn.reload || random.chance(Key("swarm.reload"), kMillion / 2);
+  if (drawn.strict && !drawn.reload && random.chance(Key("swarm.restore"), kMillion / 4))
+    drawn.restore = true;
+  std::vector<FaultKind> timed = allowed_kinds(drawn);
+  std::erase_if(timed, [](FaultKind kind) { return family_of(kind) == FaultFamily::kMoment; });
+  const std::vector<FaultKind> on = kinds_on(timed, *drawn.swarm, random);
+  std::vector<Fault> faults =
+      draw_faults(drawn, weighted(on, random), drawn.swarm->count.low, random);
+  faults.insert(faults.end(), drawn.faults.begin(), drawn.faults.end());
+  std::sort(faults.begin(), faults.end(), by_time);
+  drawn.faults = without_vain_faults(drawn, faults, random);
+  for (Fault& fault : draw_moments(drawn, allowed_kinds(drawn), random)) {
+    drawn.faults.push_back(std::move(fault));
+  }
+  std::sort(drawn.faults.begin(), drawn.faults.end(), by_time);
+  if (drawn.strict && suite_scenario.faults.empty() &&
+      random.chance(Key("swarm.no_fault"), kMillion / 8))
+    remove_faults(drawn);
+  drawn.drawn_kinds = kinds_by_chance(drawn, suite_scenario.faults);
+  drawn.swarm.reset();
+  drawn.probes.clear();
+  return drawn;
+}
+
+}  // namespace plumbline::scenarios

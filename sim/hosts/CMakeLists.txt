@@ -1,1 +1,0 @@
-plumbline_room(scenarios_hosts DEPS plumbline_sim scenarios_supervisor real_descriptors real_inputs)

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/linux/supervisor/descriptor.h"
+
+namespace plumbline::programs::supervisor {
+
+// An entry of /proc/PID/smaps.
+struct Mapping {
+  std::uint64_t start = 0;
+  std::uint64_t end = 0;
+  std::uint64_t offset = 0;
+  std::string rights = {};  // "r-xp"
+  std::string name = {};    // a path, a name such as [stack], or empty
+  // In memory or in swap, and those of them that no file has.
+  std::uint64_t used_bytes = 0;
+  std::uint64_t own_bytes = 0;
+
+  bool has_right(char right) const { return rights.find(right) != std::string::npos; }
+  bool has_file() const { return name.starts_with('/'); }
+};
+
+// From /proc/PID/maps, which is much faster to read, and lacks the bytes in use.
+std::vector<Mapping> read_mappings(pid_t thread);
+
+// The memory of a stopped process. Reading it changes nothing that the process could notice.
+class ProcessMemory {
+ public:
+  explicit ProcessMemory(pid_t thread);
+
+  bool is_readable() const { return memory_.get() >= 0; }
+  // Empty if the process has ended.
+  const std::vector<Mapping>& mappings() const { return mappings_; }
+  // The addresses of the pages in this range that are in memory or in swap.
+  std::vector<std::uint64_t> used_pages(std::uint64_t start, std::uint64_t end) const;
+  // Empty if it has only zeros, or cannot be read, as after the end of a file.
+  std::string read_page(std::uint64_t address) const;
+
+ private:
+  std::vector<Mapping> mappings_;
+  Descriptor memory_;
+  Descriptor page_map_;
+};
+
+}  // namespace plumbline::programs::supervisor

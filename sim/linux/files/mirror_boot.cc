@@ -1,0 +1,89 @@
+// The part of Mirror that makes the real files equal to the disk, at the start of a host.
+//
+// Invariant: no program of the host has run yet.
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "nodes/base/assert.h"
+#include "sim/linux/files/mirror.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+// The image or the machine may have something under this name.
+void clear_name(const std::string& path) {
+  std::error_code missing;
+  std::filesystem::remove_all(path, missing);
+}
+
+bool create_real(const std::string& path, const file_note::Restore& note) {
+  std::error_code missing;
+  if (note.id == 0 && is_directory(std::filesystem::symlink_status(path, missing))) return true;
+  clear_name(path);
+  const mode_t type = note.attributes.mode & S_IFMT;
+  if (note.id == 0) return ::mkdir(path.c_str(), 0755) == 0;
+  if (type == S_IFLNK) return ::symlink(note.pieces.at(0).bytes.c_str(), path.c_str()) == 0;
+  // A file that is a mount of its own cannot be removed.
+  return ::mknod(path.c_str(), type | 0644, 0) == 0 || ::truncate(path.c_str(), 0) == 0;
+}
+
+}  // namespace
+
+void Mirror::on(const file_note::Whiteout& whiteout) {
+  PLUMB_ASSERT(program.threads.empty());
+  const std::optional<std::string> path = roots_.real_path_of(whiteout.path);
+  // Linux before 6.6 could not create the folder again. Each name in it has its own whiteout.
+  if (path &&
+      !(whiteout.has_folder && S_ISDIR(find_file(*path, /*follows_link=*/false).status.st_mode)))
+    clear_name(*path);
+}
+
+void Mirror::on(const file_note::Restore& restore) {
+  PLUMB_ASSERT(program.threads.empty());
+  last_id_ = std::max(last_id_, restore.id);
+  const std::string path = roots_.real_path_of(restore.path).value_or("");
+  if (path.empty()) return;
+  const file_note::Attributes& attributes = restore.attributes;
+  const auto check = [&](bool is_done) { require_of_machine(is_done, "restore " + path); };
+  check(create_real(path, restore));
+  if (attributes.mode == 0 && restore.id == 0 && roots_.is_of_layout(path)) return;  // unchanged
+  RealFile file = find_file(path, /*follows_link=*/false);
+  if (attributes.mode != 0 && attributes.mode != file.status.st_mode && !S_ISLNK(attributes.mode))
+    check(::chmod(path.c_str(), attributes.mode & ALLPERMS) == 0);
+  FileRecord& record = add_record(file) = {
+      .user = attributes.user,
+      .group = attributes.group,
+      .flags = attributes.flags,
+      .node = host.node,
+      .id = restore.id,
+      .number = space.take_number(attributes.number),
+      .device = (restore.id == 0 ? file.status : find_parent(path).status).st_dev,
+      .has_lost_pages = restore.has_lost_pages};
+  if (attributes.modified_ns != 0 || roots_.is_of_layout(path))
+    record.modified = attributes.modified_ns;
+  if (restore.id != 0) restored_[restore.id] = path;
+  if (!S_ISREG(file.status.st_mode)) return;
+  const Descriptor writable = file.reopen(O_WRONLY);
+  write_pieces(writable, restore.pieces);
+  check(::ftruncate(writable.get(), restore.size) == 0);
+  // A write clears these bits.
+  if (attributes.mode & (S_ISUID | S_ISGID))
+    check(::fchmod(writable.get(), attributes.mode & ALLPERMS) == 0);
+  for (const auto [from, to] : restore.written) space.take(record, from, to);
+  for (const auto [from, to] : attributes.preallocated)
+    space.take(record, from, to, /*is_preallocated=*/true);
+}
+
+void Mirror::on(const file_note::Link& link) {
+  PLUMB_ASSERT(program.threads.empty());
+  const std::string path = roots_.real_path_of(link.path).value_or("");
+  if (path.empty() || !restored_.contains(link.id)) return;  // it is the disk of another layout
+  clear_name(path);
+  require_of_machine(::link(restored_.at(link.id).c_str(), path.c_str()) == 0, "restore " + path);
+}
+
+}  // namespace plumbline::programs::supervisor

@@ -1,0 +1,108 @@
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <algorithm>
+#include <cerrno>
+#include <cstddef>
+
+#include "sim/linux/files/real_file.h"
+#include "sim/linux/supervisor/calls.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+// The process whose lock blocks the thread's request, or 0. REQUIRES: its attempt was blocked.
+ThreadId find_lock_holder(const Program& program, Thread& thread, const Call& call) {
+  thread.store(thread.scratch, thread.load<struct flock>(call.args[2]));
+  const long result = thread.attempt_next(call.with(1, F_GETLK).with(2, thread.scratch));
+  thread.change_registers().rax = Tracee::kBlocked;
+  const auto lock = thread.load<struct flock>(thread.scratch);
+  return result == 0 && lock.l_type != F_UNLCK ? program.id_of(lock.l_pid) : 0;
+}
+
+// The kernel never sees a waiter, so it cannot find the cycle itself. Like Linux, this follows one
+// waiting thread of each process, and gives up on a long chain.
+bool closes_cycle_of_locks(const Program& program, const Thread& thread) {
+  constexpr int kChainMax = 11;
+  ThreadId holder = thread.lock_holder;
+  for (int i = 0; i < kChainMax && holder != 0; ++i) {
+    const auto waiter = std::ranges::find_if(program.threads, [&](const auto& entry) {
+      const auto& [id, other] = entry;
+      return other.process == holder && other.call().number == SYS_fcntl &&
+             other.call().int_arg(1) == F_SETLKW &&
+             program.scheduler.wait_of(id) == Event{Event::kFiles};
+    });
+    holder = waiter == program.threads.end() ? 0 : waiter->second.lock_holder;
+    if (holder == thread.process) return true;
+  }
+  return false;
+}
+
+void change_lock(Program& program, Thread& thread, const Call& call) {
+  const long result = thread.attempt(call);
+  if (result == Tracee::kBlocked && call.number == SYS_fcntl && call.int_arg(1) == F_SETLKW) {
+    thread.lock_holder = find_lock_holder(program, thread, call);
+    fail_unless(!closes_cycle_of_locks(program, thread), EDEADLK);
+  }
+  if (result == Tracee::kBlocked) return program.scheduler.wait({Event::kFiles});
+  if (result < 0) return program.scheduler.count_empty_poll();
+  program.scheduler.wake({Event::kFiles});
+}
+
+// All nodes and seeds see the machine's files, so an exclusive lock would connect them.
+void handle_flock(Program& program, Thread& thread, const Call& call) {
+  struct stat file {};
+  fail_unless(::stat(thread.path_of(call.int_arg(0)).c_str(), &file) == 0, EBADF);
+  if ((call.args[1] & LOCK_EX) != 0 && file.st_nlink > 0 && !S_ISFIFO(file.st_mode) &&
+      find_record(file) == nullptr)
+    throw refused("flock with LOCK_EX for a file of the machine", "use a mutex");
+  change_lock(program, thread, call);
+}
+
+bool handle_fcntl(Program& program, Thread& thread, const Call& call) {
+  switch (call.int_arg(1)) {
+    case F_SETFL:
+      if (call.args[2] & O_ASYNC) throw refused("fcntl with O_ASYNC", "poll the descriptor");
+      break;
+    case F_ADD_SEALS: break;
+    case F_SET_RW_HINT: thread.answer(0); break;  // RocksDB gives it, for the wear of a disk
+    case F_SETPIPE_SZ: wake_after_call(program, thread); break;
+    case F_GETLK:
+    case F_OFD_GETLK:
+      if (thread.attempt(call) == 0)
+        translate_id_at(program, thread, call.args[2] + offsetof(struct flock, l_pid));
+      break;
+    case F_SETLK:
+    case F_SETLKW:
+    case F_OFD_SETLK:
+    case F_OFD_SETLKW: change_lock(program, thread, call); break;
+    default: return false;
+  }
+  return true;
+}
+
+// The program has no terminal, so the kernel refuses the requests for one.
+void handle_ioctl(Program& program, Thread& thread, unsigned request) {
+  if (_IOC_TYPE(request) == 'T' && request != FIOASYNC) return;
+  fail_and_log(program, thread, ENOTTY,
+               refused(fmt::format("ioctl with request {:#x}", request), "it fails"));
+}
+
+}  // namespace
+
+bool handle_option_call(Program& program, Thread& thread, const Call& call) {
+  switch (call.number) {
+    case SYS_fcntl:
+      if (!handle_fcntl(program, thread, call)) return false;
+      break;
+    case SYS_flock: handle_flock(program, thread, call); break;
+    case SYS_ioctl: handle_ioctl(program, thread, call.int_arg(1)); break;
+    default: return false;
+  }
+  program.scheduler.count_glance();  // runtimes examine stderr before its first line
+  return true;
+}
+
+}  // namespace plumbline::programs::supervisor

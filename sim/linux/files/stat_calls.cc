@@ -1,0 +1,180 @@
+// stat and statfs.
+//
+// Invariant: no number that a program sees of a file depends on the machine's kernel, unless the
+// file is the machine's own. A file on the disk keeps its device and its inode number at each
+// start.
+
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <sys/syscall.h>
+#include <sys/sysmacros.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <string>
+
+#include "sim/linux/files/file_model.h"
+#include "sim/linux/supervisor/calls.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+constexpr dev_t kProcDevice = 1;
+
+dev_t show_device(ShownNumbers& shown, dev_t real) {
+  dev_t& number = shown.devices[real];
+  if (number == 0) number = ++shown.last_device;
+  return number;
+}
+
+// A file of the machine keeps its time, because Python compares it with that in the compiled file.
+struct stat show_file(ShownNumbers& shown, struct stat file) {
+  const FileRecord* const found = find_record(file);
+  static const FileRecord of_machine;
+  const FileRecord& record = found != nullptr ? *found : of_machine;
+  const bool is_on_disk = record.number != 0;
+  file.st_dev = show_device(shown, is_on_disk ? record.device : file.st_dev);
+  if (is_on_disk) file.st_ino = record.number;
+  const bool is_virtual = file.st_dev <= shown.last_virtual_device;
+  const bool is_unnamed =
+      !is_virtual && (S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode) || file.st_nlink == 0);
+  if (file.st_dev == kProcDevice || (is_unnamed && found == nullptr))
+    file.st_ino =
+        shown.inodes.insert({{file.st_dev, file.st_ino}, shown.inodes.size() + 1}).first->second;
+  if (found != nullptr || is_virtual || is_unnamed || !S_ISREG(file.st_mode))
+    file.st_mtim = {record.modified / kSecond, record.modified % kSecond};
+  file.st_atim = file.st_ctim = file.st_mtim;
+  file.st_uid = record.user;
+  file.st_gid = record.group;
+  if (S_ISDIR(file.st_mode)) file.st_size = kBlockBytes;
+  if (S_ISDIR(file.st_mode) && found == nullptr) file.st_nlink = 1;  // which means "not counted"
+  file.st_blksize = kBlockBytes;
+  const bool has_blocks = is_on_disk && S_ISREG(file.st_mode);
+  file.st_blocks = (has_blocks ? static_cast<off_t>(boost::icl::length(record.blocks))
+                               : round_to_blocks(file.st_size)) /
+                   512;
+  return file;
+}
+
+struct stat show_lower(ShownNumbers& shown, struct stat file, const LowerFile& lower) {
+  file.st_dev = show_device(shown, lower.device);
+  file.st_ino = lower.number;
+  file.st_mode = lower.mode;
+  file.st_uid = lower.user;
+  file.st_gid = lower.group;
+  file.st_mtim = {lower.modified_ns / kSecond, lower.modified_ns % kSecond};
+  file.st_atim = file.st_ctim = file.st_mtim;
+  if (S_ISDIR(file.st_mode)) file.st_size = kBlockBytes;
+  if (S_ISDIR(file.st_mode)) file.st_nlink = 1;
+  file.st_blksize = kBlockBytes;
+  file.st_blocks = round_to_blocks(file.st_size) / 512;
+  return file;
+}
+
+// The arguments are those of fstatat.
+struct stat stat_real(Program& program, Thread& thread, int folder, Word address, Word flags) {
+  const bool may_be_empty = (flags & AT_EMPTY_PATH) != 0;
+  const std::string path =
+      may_be_empty && address == 0 ? "" : real_path_at(program, thread, address);
+  if (struct stat file{}; may_be_empty && path.empty() && folder != AT_FDCWD) {
+    program.scheduler.count_glance();
+    fail_unless(::stat(thread.path_of(folder).c_str(), &file) == 0, EBADF);
+    return file;
+  }
+  const long result =
+      thread.attempt({SYS_newfstatat,
+                      {static_cast<Word>(folder), pass_text(thread, path), thread.scratch, flags}});
+  fail_unless(result == 0, static_cast<int>(-result));
+  return thread.load<struct stat>(thread.scratch);
+}
+
+struct statx extend(const struct stat& file) {
+  struct statx all {};
+  all.stx_mask = STATX_BASIC_STATS;
+  all.stx_blksize = kBlockBytes;
+  all.stx_nlink = static_cast<unsigned>(file.st_nlink);
+  all.stx_uid = file.st_uid;
+  all.stx_gid = file.st_gid;
+  all.stx_mode = static_cast<std::uint16_t>(file.st_mode);
+  all.stx_ino = file.st_ino;
+  all.stx_size = file.st_size;
+  all.stx_blocks = file.st_blocks;
+  all.stx_mtime.tv_sec = file.st_mtim.tv_sec;
+  all.stx_mtime.tv_nsec = static_cast<unsigned>(file.st_mtim.tv_nsec);
+  all.stx_atime = all.stx_ctime = all.stx_mtime;
+  all.stx_rdev_major = major(file.st_rdev);
+  all.stx_rdev_minor = minor(file.st_rdev);
+  all.stx_dev_major = major(file.st_dev);
+  all.stx_dev_minor = minor(file.st_dev);
+  return all;
+}
+
+// Each file system but the disk is half full.
+void show_space(Mirror& mirror, Thread& thread, const Call& call, const PathArgument& where) {
+  constexpr std::int64_t kOtherBytes = std::int64_t{64} << 30;
+  if (thread.attempt(call) != 0) return;
+  const bool is_disk = mirror.is_on_disk(find_file(mirror.program, thread, call, where));
+  auto space = thread.load<struct statfs>(call.args[1]);
+  const bool is_in_memory = space.f_type == TMPFS_MAGIC || space.f_blocks == 0;
+  if (is_disk || !is_in_memory) space.f_type = EXT4_SUPER_MAGIC;
+  space.f_bsize = space.f_frsize = kBlockBytes;
+  space.f_blocks = (is_disk ? mirror.space.capacity : kOtherBytes) / kBlockBytes;
+  space.f_bfree = space.f_bavail = (is_disk ? mirror.free_bytes() : kOtherBytes / 2) / kBlockBytes;
+  space.f_files = kOtherBytes / kBlockBytes;
+  space.f_ffree = space.f_files / 2;
+  space.f_fsid = {};
+  thread.store(call.args[1], space);
+}
+
+}  // namespace
+
+ShownNumbers::ShownNumbers(const Mirror& mirror) {
+  const Host& host = mirror.host;
+  for (const char* path : {"/proc", "/sys", "/dev", "/dev/shm", "/run", "/etc/hosts", kHostsFolder})
+    show_device(*this, find_file(path).status.st_dev);
+  for (std::int64_t node = 1; node <= host.servers; ++node)
+    show_device(*this, find_file(folder_of_host(node)).status.st_dev);
+  last_virtual_device = last_device;
+  // Each start mounts these anew, and they must keep their numbers.
+  for (const auto& [path, root] : mirror.roots().all) {
+    const dev_t number =
+        show_device(*this, root.device != 0 ? root.device : find_file(path).status.st_dev);
+    for (const dev_t part : root.devices_of_parts) devices[part] = number;
+  }
+}
+
+bool handle_stat_call(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call) {
+  const auto& args = call.args;
+  const auto look = [&](int folder, Word path, Word flags) {
+    const struct stat real = stat_real(mirror.program, thread, folder, path, flags);
+    if (!mirror.has_layout() || find_record(real) != nullptr) return show_file(shown, real);
+    const RealFile file =
+        find_file(mirror.program, thread, {SYS_newfstatat, {static_cast<Word>(folder), path}},
+                  {0, 1, path == 0 || (flags & AT_SYMLINK_NOFOLLOW) == 0});
+    const auto lower = file.status.st_ino == real.st_ino
+                           ? mirror.roots().lower_file(file.path(), real)
+                           : std::nullopt;
+    return lower ? show_lower(shown, real, *lower) : show_file(shown, real);
+  };
+  const auto answer = [&](Word address, const auto& file) {
+    thread.store(address, file);
+    thread.answer(address == 0 ? -EFAULT : 0);
+  };
+  switch (call.number) {
+    case SYS_stat: answer(args[1], look(AT_FDCWD, args[0], 0)); break;
+    case SYS_lstat: answer(args[1], look(AT_FDCWD, args[0], AT_SYMLINK_NOFOLLOW)); break;
+    case SYS_fstat: answer(args[1], look(call.int_arg(0), 0, AT_EMPTY_PATH)); break;
+    case SYS_newfstatat: answer(args[2], look(call.int_arg(0), args[1], args[3])); break;
+    case SYS_statx:
+      answer(args[4], extend(look(call.int_arg(0), args[1], args[2] & ~AT_STATX_SYNC_TYPE)));
+      break;
+    case SYS_statfs: show_space(mirror, thread, call, {.path = 0}); break;
+    case SYS_fstatfs: show_space(mirror, thread, call, {.folder = 0}); break;
+    default: return false;
+  }
+  return true;
+}
+
+}  // namespace plumbline::programs::supervisor

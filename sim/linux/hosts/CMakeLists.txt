@@ -1,0 +1,1 @@
+plumbline_room(sim_hosts DEPS plumbline_sim sim_linux sim_descriptors sim_inputs)

@@ -1,0 +1,260 @@
+#include "sim/linux/hosts/hosts.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <variant>
+
+#include "nodes/base/assert.h"
+#include "sim/linux/hosts/commands.h"
+#include "sim/linux/hosts/file_part.h"
+#include "sim/linux/hosts/inputs.h"
+#include "sim/linux/hosts/part.h"
+#include "sim/linux/hosts/socket_part.h"
+#include "sim/linux/hosts/supervisor_process.h"
+#include "sim/linux/inputs/secrets.h"
+#include "sim/linux/protocol/masked_stacks.h"
+#include "sim/linux/protocol/socket_notes.h"
+#include "sim/operating_system.h"
+#include "sim/trace/trace_details.h"
+
+namespace plumbline::hosts {
+namespace {
+
+namespace socket_note = programs::supervisor::socket_note;
+using process_note::ToSimulator;
+using process_note::ToSupervisor;
+using programs::supervisor::CoreFile;
+using programs::supervisor::masked_stacks;
+using programs::supervisor::Stopped;
+
+// Two runs that differ show it in their system calls long before their traffic does.
+constexpr trace::Kind kCalls{"host.calls", "its system calls so far have the hash {a:x}"};
+constexpr Duration kTraceCallsEvery = milliseconds(100);
+constexpr Duration kStepGapMin = microseconds(1);
+constexpr Duration kStepGapMax = seconds(1'000'000);  // after the end of any run
+constexpr std::int64_t kServersMax = 253;
+
+struct Run : Hosts, std::enable_shared_from_this<Run> {
+  Run(sim::Simulation& its_simulation, Options its_options)
+      : simulation(its_simulation), options(std::move(its_options)) {}
+
+  std::unique_ptr<Host> boot(World& world) override;
+  std::string root_of(NodeId server) const override;
+  std::map<std::string, std::uint64_t> inputs() override { return hash_inputs(machine_files); }
+  std::map<std::string, std::uint64_t> outputs() const override { return output_hashes; }
+  frames::Stacks take_stacks(NodeId host) override;
+
+  sim::Simulation& simulation;
+  Options options;
+  SupervisorProcess supervisor;
+  bool has_stopped = false;
+  std::map<NodeId, Host*> running;
+  std::string shared_root;
+  std::map<NodeId, std::string> roots;
+  std::set<std::string> machine_files;
+  std::map<std::string, std::uint64_t> output_hashes;
+  std::map<NodeId, frames::Stacks> stacks_of_hang;
+};
+
+// Drives one incarnation of a host. The commands and the parts queue notes with send(). A timer
+// then makes a step: it sends these notes, and passes each note of the answer to the owner of its
+// topic. The answer also has the time of the next step.
+//
+// Invariants
+//  1. At most one step is scheduled, and a note that is queued makes it due at once.
+//  2. The first step begins with Start. The destructor sends ShutDown only if that step was made.
+class SteppedHost : public Host {
+ public:
+  SteppedHost(std::shared_ptr<Run> run, World& world)
+      : run_(std::move(run)),
+        world_(world),
+        link_{world, run_->simulation, run_->options, run_->running,
+              [this](Note note) { send(std::move(note)); }} {
+    PLUMB_ASSERT(!run_->running.contains(world.self), "a host boots while it is up");
+    run_->running[world.self] = this;
+    const std::uint64_t seed = world.random.below(Key("host.seed"), std::uint64_t{1} << 53);
+    send(ToSupervisor::encode(process_note::Start{seed, boot_.first_start.value}));
+    sim::OperatingSystem::of(world).set_resume_handler(
+        [this] { send(ToSupervisor::encode(process_note::Resumed{})); });
+    parts_[Note::Topic::kSockets] = make_socket_part(link_);
+    parts_[Note::Topic::kFiles] = make_file_part(link_);
+  }
+
+  ~SteppedHost() override {
+    run_->running.erase(world_.self);
+    if (!has_started_) return;
+    for (const Note& note : exchange({ToSupervisor::encode(process_note::ShutDown{})})) {
+      if (note.topic != Note::Topic::kProcesses) parts_.at(note.topic)->take_last(note);
+      if (ToSimulator::holds<Stopped>(note)) take(note);
+    }
+  }
+
+  std::unique_ptr<Process> launch(Launch launch) override {
+    return commands_.launch(std::move(launch));
+  }
+
+  void write_cores() override {
+    if (!has_started_ || run_->has_stopped) return;
+    for (const Note& note : run_->supervisor.exchange(
+             {ToSupervisor::encode(process_note::BeginStep{world_.self.value, 0, 0}),
+              ToSupervisor::encode(process_note::WriteCores{})})) {
+      if (ToSimulator::holds<CoreFile>(note)) take(note);
+    }
+  }
+
+  frames::Stacks take_stacks() {
+    if (!has_started_ || stacks_) return stacks_.value_or(frames::Stacks());
+    stacks_.emplace();
+    for (const Note& note : exchange({ToSupervisor::encode(process_note::TakeStacks{})})) {
+      if (ToSimulator::holds<process_note::AllStacks>(note)) take(note);
+    }
+    return *stacks_;
+  }
+
+ private:
+  void send(Note note) {
+    if (unsent_.empty()) step_at(world_.clock.now());
+    unsent_.push_back(std::move(note));
+  }
+
+  void step_at(Instant when) {
+    if (timer_) world_.tasks.cancel_timer(*timer_);
+    timer_ = world_.tasks.call_at(when, [this] {
+      timer_.reset();
+      if (stacks_) return;
+      for (const auto& [topic, part] : parts_) part->before_step();
+      if (timer_) world_.tasks.cancel_timer(*std::exchange(timer_, {}));
+      if (auto order = sim::OperatingSystem::of(world_).take_preemption_order()) {
+        order->earns_by_calls = run_->options.runs_to_an_end;
+        unsent_.push_back(ToSupervisor::encode(*order));
+      }
+      PLUMB_ASSERT(has_started_ || ToSupervisor::holds<process_note::Start>(unsent_.front()));
+      has_started_ = true;
+      for (Note& note : exchange(std::exchange(unsent_, {}))) {
+        // What the programs have done after a cut of the power has never happened.
+        if (!run_->simulation.is_power_cut(world_.self) || ToSimulator::holds<Stopped>(note))
+          take(std::move(note));
+      }
+    });
+  }
+
+  std::vector<Note> exchange(std::vector<Note> notes) {
+    if (run_->has_stopped) return {};
+    const process_note::BeginStep step{
+        world_.self.value, (world_.clock.now() + boot_.clock_offset).ns, world_.clock.wall().ns,
+        sim::is_straced(run_->simulation.trace().details(), world_.self)};
+    notes.insert(notes.begin(), ToSupervisor::encode(step));
+    notes = run_->supervisor.exchange(notes);
+    run_->has_stopped = ToSimulator::holds<Stopped>(notes.back());
+    return notes;
+  }
+
+  void take(Note note) {
+    if (note.topic == Note::Topic::kProcesses)
+      return std::visit([this](const auto& one) { on(one); }, ToSimulator::decode(note));
+    const bool has_bytes = socket_note::ToSimulator::holds<socket_note::Payload>(note) ||
+                           socket_note::ToSimulator::holds<socket_note::Datagram>(note);
+    Part& part = *parts_.at(note.topic);
+    part.take(std::move(note));
+    if (has_bytes) parts_.at(Note::Topic::kFiles)->after_send();
+  }
+
+  void on(const auto& about_command) { commands_.take(about_command); }
+  void on(const process_note::Ended& ended) {
+    next_trace_ = {};
+    commands_.take(ended);
+  }
+  void on(const process_note::Root& root) { run_->roots[world_.self] = root.path; }
+  void on(const process_note::MachineFile& file) {
+    run_->machine_files.insert(run_->options.view.real_path(file.path));
+  }
+  void on(const process_note::SystemCalls& calls) {
+    run_->simulation.trace().details()->take_system_calls(world_.self,
+                                                          real::masked_quotes(calls.lines));
+  }
+  void on(const process_note::Record& record) {
+    if (run_->options.on_record) run_->options.on_record(world_.self, record.line);
+  }
+  void on(const CoreFile& core) { run_->options.on_core(world_.self, core); }
+  void on(const sim::Preemption& preemption) {
+    sim::OperatingSystem::of(world_).note_preemption(preemption);
+  }
+  void on(const process_note::AllStacks& all) { stacks_ = masked_stacks(all.stacks); }
+  void on(const Stopped& stopped) {
+    run_->stacks_of_hang[world_.self] = masked_stacks(stopped.stacks);
+    if (run_->options.on_stop)
+      run_->options.on_stop(world_.self, stopped.kind, real::masked_quotes(stopped.text));
+  }
+  void on(const process_note::Done& done) {
+    const Instant now = world_.clock.now();
+    if (now >= next_trace_) {
+      world_.trace.emit(kCalls, done.hash_of_calls);
+      next_trace_ = now + kTraceCallsEvery;
+    }
+    if (done.has_read_clock && run_->options.on_clock_read)
+      run_->options.on_clock_read(world_.self, done.has_read_wall_clock);
+    if (done.next_deadline_ns && unsent_.empty())
+      step_at(std::clamp(Instant{*done.next_deadline_ns} - boot_.clock_offset, now + kStepGapMin,
+                         now + kStepGapMax));
+  }
+
+  std::shared_ptr<Run> run_;
+  World& world_;
+  const sim::Boot boot_ = sim::OperatingSystem::of(world_).boot();
+  std::vector<Note> unsent_;
+  std::optional<TimerId> timer_;
+  bool has_started_ = false;
+  std::optional<frames::Stacks> stacks_;  // once they were taken
+  Instant next_trace_;
+  Link link_;
+  Commands commands_{link_, run_->output_hashes};
+  std::map<Note::Topic, std::unique_ptr<Part>> parts_;
+};
+
+std::unique_ptr<Host> Run::boot(World& world) {
+  return std::make_unique<SteppedHost>(shared_from_this(), world);
+}
+
+// Before its first step, a host with an image has no files.
+std::string Run::root_of(NodeId server) const {
+  if (roots.contains(server)) return roots.at(server);
+  const std::size_t index = server.value - 1;
+  const bool has_image = index < options.layouts.size() && !options.layouts[index].image.empty();
+  return has_image ? "/dev/null" : shared_root;
+}
+
+frames::Stacks Run::take_stacks(NodeId host) {
+  if (has_stopped || !running.contains(host)) return stacks_of_hang[host];
+  return static_cast<SteppedHost*>(running.at(host))->take_stacks();
+}
+
+}  // namespace
+
+Result<std::shared_ptr<Hosts>> Hosts::open(sim::Simulation& simulation, Options options) {
+  real::use_secrets(options.secrets);
+  if (options.servers > kServersMax)
+    return Error{Errc::kInvalid, std::to_string(options.servers) +
+                                     " servers need too many addresses; use at most 253"};
+  for (std::int64_t node = std::ssize(options.layouts) + 1; node <= options.servers; ++node) {
+    options.layouts.push_back(
+        {.names = {"n" + std::to_string(node)},
+         .address = programs::supervisor::kSubnet + static_cast<std::uint32_t>(node)});
+  }
+  for (programs::supervisor::HostLayout& layout : options.layouts) {
+    for (programs::supervisor::HostMount& mount : layout.mounts) {
+      mount.source = options.view.real_path(mount.source);
+      while (mount.target.size() > 1 && mount.target.ends_with('/')) mount.target.pop_back();
+    }
+  }
+  const Note request = ToSupervisor::encode(process_note::Open{
+      options.servers, options.view, options.host_folders, options.cores, options.layouts});
+  const auto run = std::make_shared<Run>(simulation, std::move(options));
+  const Note answer = run->supervisor.exchange({request}).front();
+  if (ToSimulator::holds<Stopped>(answer))
+    return Error{Errc::kUnsupported, ToSimulator::decode_as<Stopped>(answer).text};
+  run->shared_root = ToSimulator::decode_as<process_note::Root>(answer).path;
+  return std::shared_ptr<Hosts>(run);
+}
+
+}  // namespace plumbline::hosts

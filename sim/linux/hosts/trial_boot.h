@@ -1,0 +1,11 @@
+#pragma once
+
+#include "sim/linux/supervisor/machine_probe.h"
+
+namespace plumbline::hosts {
+
+// Whether this machine can run hosts. The first call boots one, and runs a command that writes and
+// syncs a file there. The remedy says what has failed, and names each setting that is missing.
+const programs::MachineNeed& probe_hosts();
+
+}  // namespace plumbline::hosts

@@ -1,0 +1,143 @@
+#include "sim/linux/inputs/mounts.h"
+
+#include <fcntl.h>
+#include <mntent.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <climits>
+#include <cstdint>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <utility>
+
+namespace plumbline::real {
+namespace {
+
+// Older headers lack Landlock. Its numbers are the same on x86-64 and arm64.
+constexpr long kLandlockCreateRuleset = 444;
+constexpr long kLandlockAddRule = 445;
+constexpr long kLandlockRestrictSelf = 446;
+constexpr std::uint64_t kLandlockWriteFile = 1 << 1;
+constexpr std::uint64_t kLandlockMakeAndRemove = 0x1ff0;
+constexpr std::uint64_t kLandlockRefer = 1 << 13;     // since its version 2
+constexpr std::uint64_t kLandlockTruncate = 1 << 14;  // since its version 3
+
+// By mount point, the flags of the topmost mount that a user namespace must not clear.
+std::map<std::string, unsigned long> list_mount_points() {
+  constexpr std::pair<const char*, unsigned long> kFlags[] = {
+      {"nosuid", MS_NOSUID}, {"nodev", MS_NODEV}, {"noexec", MS_NOEXEC}};
+  std::map<std::string, unsigned long> mounts;
+  std::FILE* const table = ::setmntent("/proc/self/mounts", "re");
+  if (table == nullptr) return mounts;
+  char text[4 * PATH_MAX];
+  for (mntent entry{}; ::getmntent_r(table, &entry, text, sizeof text) != nullptr;) {
+    unsigned long& flags = mounts[entry.mnt_dir] = 0;
+    for (const auto& [name, flag] : kFlags) flags |= ::hasmntopt(&entry, name) ? flag : 0;
+  }
+  ::endmntent(table);
+  return mounts;
+}
+
+bool write_setting(const char* path, const std::string& text) {
+  return (std::ofstream(path) << text << std::flush).good();
+}
+
+bool enter_own_user_namespace() {
+  const auto same = [](unsigned id) {
+    return std::to_string(id) + " " + std::to_string(id) + " 1";
+  };
+  const std::string user = same(::geteuid());
+  const std::string group = same(::getegid());
+  return ::unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0 &&
+         write_setting("/proc/self/setgroups", "deny") &&
+         write_setting("/proc/self/uid_map", user) && write_setting("/proc/self/gid_map", group);
+}
+
+// One mount at a time, because Linux can change a whole tree only since 5.12.
+bool remount_read_only(const std::string& writable) {
+  if (!enter_own_mounts()) return false;
+  const char* const kept = writable.c_str();
+  if (!writable.empty() && ::mount(kept, kept, nullptr, MS_BIND, nullptr) != 0) return false;
+  const std::map<std::string, unsigned long> mounts = list_mount_points();
+  for (const auto& [folder, flags] : mounts) {
+    if (folder == writable) continue;
+    const unsigned long change = MS_REMOUNT | MS_BIND | MS_RDONLY | flags;
+    if (::mount("", folder.c_str(), nullptr, change, nullptr) == 0) continue;
+    // No program can reach a mount that another one hides, or that this user may not look at.
+    if (folder == "/" || errno == EPERM) return false;
+  }
+  errno = ENOENT;
+  return mounts.contains("/");  // otherwise the root is a folder within a mount, as after chroot
+}
+
+bool can_remount_read_only() {
+  static const bool works = [] {
+    const pid_t child = ::fork();
+    if (child == 0) ::syscall(SYS_exit_group, remount_read_only("") ? 0 : 1);
+    int status = 1;
+    if (child > 0) TEMP_FAILURE_RETRY(::waitpid(child, &status, 0));
+    return status == 0;
+  }();
+  return works;
+}
+
+long landlock_version() { return ::syscall(kLandlockCreateRuleset, nullptr, 0, 1); }
+
+bool restrict_by_landlock(const std::string& writable) {
+  const long version = landlock_version();
+  const std::uint64_t changes = kLandlockWriteFile | kLandlockMakeAndRemove |
+                                (version >= 2 ? kLandlockRefer : 0) |
+                                (version >= 3 ? kLandlockTruncate : 0);
+  const long rules = ::syscall(kLandlockCreateRuleset, &changes, sizeof changes, 0);
+  if (rules < 0) return false;
+  const auto allow = [&](const char* path, std::uint64_t access) {
+    const struct [[gnu::packed]] {
+      std::uint64_t access;
+      int file;
+    } rule = {access, ::open(path, O_PATH | O_CLOEXEC)};
+    const bool is_added = ::syscall(kLandlockAddRule, rules, /*path beneath*/ 1, &rule, 0) == 0;
+    ::close(rule.file);
+    return is_added;
+  };
+  const bool is_done = allow("/dev/null", kLandlockWriteFile) &&
+                       (writable.empty() || allow(writable.c_str(), changes)) &&
+                       ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+                       ::syscall(kLandlockRestrictSelf, rules, 0) == 0;
+  ::close(static_cast<int>(rules));
+  return is_done;
+}
+
+}  // namespace
+
+std::vector<std::string> mounts_below(const std::string& folder) {
+  std::vector<std::string> inner;
+  for (const auto& [path, flags] : list_mount_points()) {
+    if (path.starts_with(folder + "/")) inner.push_back(path);
+  }
+  return inner;
+}
+
+bool enter_own_mounts() {
+  return (::unshare(CLONE_NEWNS) == 0 || enter_own_user_namespace()) &&
+         ::mount("", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0;
+}
+
+bool can_make_files_read_only() { return can_remount_read_only() || landlock_version() > 0; }
+
+// A refused attempt could leave the process in a namespace without its user, so a child tries
+// first.
+bool make_files_read_only(const std::string& writable) {
+  std::error_code missing;
+  const std::string whole = std::filesystem::canonical(writable, missing);
+  return can_remount_read_only() ? remount_read_only(whole) : restrict_by_landlock(whole);
+}
+
+}  // namespace plumbline::real

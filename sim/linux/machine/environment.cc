@@ -1,0 +1,27 @@
+#include "sim/linux/machine/environment.h"
+
+#include "sim/linux/inputs/variables.h"
+
+namespace plumbline::programs {
+
+std::vector<std::string> fixed_variables() {
+  return {"LANG=C.UTF-8", "TZ=UTC0",
+          // These runtimes would otherwise try to write files.
+          "PYTHONDONTWRITEBYTECODE=1", "JAVA_TOOL_OPTIONS=-XX:-UsePerfData",
+          "DOTNET_EnableDiagnostics=0",
+          // A host of .NET would otherwise visit each folder below its own, also those of results.
+          "DOTNET_hostBuilder__reloadConfigOnChange=false"};
+}
+
+std::vector<std::string> program_environment() {
+  std::vector<std::string> given;
+  std::vector<std::string> inherited;
+  for (const std::string& one : real::variables_of_shell()) {
+    if (one.starts_with(kNodeVariablePrefix))
+      given.push_back(one.substr(kNodeVariablePrefix.size()));
+    if (real::locates_runtime(real::name_of_variable(one))) inherited.push_back(one);
+  }
+  return given.empty() ? real::overridden(fixed_variables(), inherited) : given;
+}
+
+}  // namespace plumbline::programs

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+
+#include "sim/linux/threads/program.h"
+
+namespace plumbline::programs::supervisor {
+
+struct HostUser {
+  ThreadSettings settings;  // with its ids and groups
+  std::string home;
+};
+
+// Finds USER[:GROUP] in /etc/passwd and /etc/group of the present root, as Docker does: a number
+// needs no entry there, and a named group replaces all others. Throws Stopped.
+HostUser find_host_user(const std::string& user);
+
+}  // namespace plumbline::programs::supervisor

@@ -1,0 +1,279 @@
+#include "sim/linux/machine/layout_mounts.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/mount.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "nodes/base/percent.h"
+#include "sim/linux/files/real_file.h"
+#include "sim/linux/inputs/folder_view.h"
+#include "sim/linux/inputs/whole_file.h"
+#include "sim/linux/machine/disk_mounts.h"
+#include "sim/linux/machine/namespaces.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+namespace fs = std::filesystem;
+
+// A folder that each host has, on which a new mount can be put together.
+constexpr const char* kMountWorkplace = "/sys";
+
+Descriptor open_path(const std::string& path) {
+  return Descriptor(::open(path.c_str(), O_PATH | O_CLOEXEC));
+}
+
+const images::FileTable& table_of_image(const std::string& image) {
+  static std::map<std::string, images::FileTable> tables;
+  if (tables.contains(image)) return tables.at(image);
+  const std::string bytes = real::bytes_of_file(image + images::kTableName);
+  std::optional<images::FileTable> table = images::decode_table(bytes);
+  if (!table) {
+    throw Stopped{"cannot-start", "cannot read the unpacked image " + image +
+                                      "; remove that folder, and keep XDG_CACHE_HOME out of /run"};
+  }
+  return tables[image] = std::move(*table);
+}
+
+// Returns its path without links. Outside of an image, its folder may be read-only.
+std::string make_mount_point(const std::string& target, bool is_folder) {
+  std::error_code error;
+  fs::path whole = fs::weakly_canonical(target, error);
+  if (!whole.has_filename()) whole = whole.parent_path();
+  if (!fs::exists(whole, error)) {
+    fs::create_directories(whole, error);
+    errno = error.value();
+    require_of_machine(
+        !error || (errno == EROFS && real::add_folder_in_memory(whole, kMountWorkplace)),
+        "create " + target + " for a mount");
+    if (!is_folder && fs::remove(whole)) std::ofstream(whole).flush();
+  }
+  if (fs::is_directory(whole) != is_folder) {
+    throw Stopped{"cannot-start",
+                  fmt::format("cannot mount a {} on {}, which is none; choose another target",
+                              is_folder ? "folder" : "file", target)};
+  }
+  return fs::canonical(whole);
+}
+
+void bind_at(const std::string& source, const std::string& target) {
+  require_of_machine(
+      ::mount(source.c_str(), target.c_str(), nullptr, MS_BIND | MS_REC, nullptr) == 0,
+      "mount " + target);
+}
+
+void mount_memory(const std::string& target) {
+  require_of_machine(
+      ::mount("tmpfs", target.c_str(), "tmpfs", 0, "size=4g,nr_inodes=1m,mode=1777") == 0,
+      "mount " + target);
+}
+
+// As a container gets it, whatever the image has under this name.
+void replace_in_image(const std::string& source, const std::string& target, DiskRoots& roots) {
+  if (fs::is_symlink(target)) fs::remove(target);
+  const std::string path = make_mount_point(target, fs::is_directory(source));
+  bind_at(source, path);
+  roots.all[path + "/"] = {};
+}
+
+void copy_from_image(const DiskRoots& roots, const fs::path& from, const fs::path& to) {
+  const RealFile original = find_file(from, /*follows_link=*/false);
+  const std::optional<LowerFile> facts = roots.lower_file(from, original.status);
+  if (!facts || S_ISFIFO(facts->mode)) return;
+  if (S_ISDIR(facts->mode)) {
+    fs::create_directory(to);
+    for (const fs::path& inner : std::set<fs::path>(fs::directory_iterator(from), {}))
+      copy_from_image(roots, inner, to / inner.filename());
+  } else {
+    fs::copy(from, to, fs::copy_options::copy_symlinks);
+  }
+  if (!S_ISLNK(facts->mode)) fs::permissions(to, fs::perms(facts->mode & ALLPERMS));
+  RealFile copy = find_file(to, /*follows_link=*/false);
+  add_record(copy) = {.user = facts->user, .group = facts->group, .modified = facts->modified_ns};
+}
+
+// A volume has the files of the image, also where another mount hides them.
+void begin_with_image(const DiskRoot& image, const std::string& target, DiskRoot& volume) {
+  const auto listed = image.table->find(target);
+  if (listed == image.table->end() || !S_ISDIR(listed->second.mode)) return;
+  volume.lower = Descriptor(::openat(image.lower.get(), target.c_str() + 1, O_PATH | O_CLOEXEC));
+  volume.table = image.table;
+}
+
+void check_mount(const HostMount& mount, const Descriptor& source) {
+  const std::string target = (fs::path(mount.target) / "").lexically_normal();
+  const auto refuse = [&](const std::string& text) {
+    throw Stopped{"cannot-start", "cannot mount on " + mount.target + ": " + text};
+  };
+  if (!mount.target.starts_with('/')) refuse("the target must be an absolute path");
+  if (target == "/" || target == "/dev/" || target.starts_with("/proc/") ||
+      target.starts_with(kHostsFolder))
+    refuse("the host needs that folder as it is; choose another target");
+  if (source.get() >= 0 && !fs::is_directory(source.path()) && !fs::is_regular_file(source.path()))
+    refuse(mount.source + " is neither a file nor a folder; leave out this mount");
+}
+
+}  // namespace
+
+LayoutMounts::LayoutMounts(const Host& host) : host_(host), hosts_folder_(open_path(kHostsFolder)) {
+  std::vector<HostMount> mounts = host.layout().mounts;
+  std::ranges::stable_sort(mounts, {}, &HostMount::target);
+  for (const HostMount& mount : mounts) {
+    const bool is_of_machine = mount.kind == HostMount::Kind::kOfMachine;
+    mounts_.push_back({mount, is_of_machine ? open_path(mount.source) : Descriptor()});
+    check_mount(mount, mounts_.back().source);
+  }
+}
+
+std::string LayoutMounts::next_layers() {
+  const std::string disk = fs::path(folder_of_host(host_.node)).filename();
+  return fmt::format("{}/{}/layers/layout{}", hosts_folder_.path(), disk, ++layers_);
+}
+
+void LayoutMounts::enter_image(DiskRoots& roots) {
+  const std::string& image = host_.layout().image;
+  DiskRoot& root = roots.all["/"] = {.kind = DiskRoot::Kind::kOverlay,
+                                     .lower = open_path(image + images::kRootName),
+                                     .is_of_layout = true,
+                                     .table = &table_of_image(image)};
+  const Descriptor devices = open_path("/dev"), system = open_path("/sys");
+  require_of_machine(
+      mount_overlay(kMountWorkplace, root, next_layers()) && ::chdir(kMountWorkplace) == 0,
+      "mount the image " + image);
+  if (!fs::is_directory(fs::symlink_status("proc"))) fs::remove("proc");
+  fs::create_directory("proc");
+  bind_at("/proc", "proc");
+  require_of_machine(::mount(".", "/", nullptr, MS_MOVE, nullptr) == 0 && ::chroot(".") == 0,
+                     "enter the image " + image);
+  root.device = find_file("/").status.st_dev;
+  roots.all["/proc/"] = {};
+  replace_in_image(devices.path(), "/dev", roots);
+  replace_in_image(system.path(), "/sys", roots);
+  for (std::size_t i = 0; i < std::size(kNameFiles); ++i) {
+    // The image keeps its own accounts.
+    if (kNameFiles[i] != std::string_view("/etc/shadow"))
+      replace_in_image(hosts_folder_.path() + "/" + name_file_of(i), kNameFiles[i], roots);
+  }
+  fs::remove("/etc/hostname");
+  std::ofstream("/etc/hostname") << host_.name() << "\n";
+}
+
+// Like Docker, it fills an empty volume when a host first mounts it.
+std::string LayoutMounts::prepare_volume(const HostMount& mount, const DiskRoots& roots) const {
+  const std::string folder = hosts_folder_.path() + "/.volumes/_" + encode_percent(mount.source);
+  const std::string files = folder + "/files";
+  fs::create_directories(files);
+  const DiskRoot* const below = roots.find(mount.target);
+  if (fs::create_directory(fmt::format("{}/{}", folder, host_.node)) && fs::is_empty(files) &&
+      below != nullptr && below->table != nullptr && roots.has_lower(mount.target))
+    copy_from_image(roots, mount.target, files);
+  return files;
+}
+
+// Of the mounts of one volume, the one that gives its files their paths on the disk. A start
+// restores the files through it, and the volume begins with the image's files at its target.
+const LayoutMounts::Opened& LayoutMounts::main_mount_of(const Opened& one) const {
+  const auto rank = [this](const HostMount& mount) {
+    if (!host_.has_image()) return std::pair(!mount.is_read_only, false);
+    const images::FileTable& table = table_of_image(host_.layout().image);
+    const auto inner = table.upper_bound(mount.target + "/");
+    return std::pair(!mount.is_read_only,
+                     inner != table.end() && inner->first.starts_with(mount.target + "/"));
+  };
+  if (one.mount.kind != HostMount::Kind::kOwn || one.mount.source.empty()) return one;
+  const Opened* main = nullptr;
+  for (const Opened& other : mounts_) {
+    if (other.mount.kind != one.mount.kind || other.mount.source != one.mount.source) continue;
+    if (main == nullptr || rank(other.mount) > rank(main->mount)) main = &other;
+  }
+  return *main;
+}
+
+// Files below an inner mount would have the paths of the volume's own on the disk.
+void LayoutMounts::mount_again(HostMount& mount, const HostMount& main, DiskRoots& roots) const {
+  mount.target = make_mount_point(mount.target, /*is_folder=*/true);
+  check_mount(mount, Descriptor());
+  for (const Opened& other : mounts_) {
+    const std::string& inner = other.mount.target;
+    if (!inner.starts_with(mount.target + "/") && !inner.starts_with(main.target + "/")) continue;
+    throw Stopped{"cannot-start",
+                  fmt::format("cannot mount on {}: it is inside the volume {}, which this service "
+                              "mounts twice; mount that volume once, or choose another target",
+                              inner, mount.source)};
+  }
+  if (mount.target == main.target) return;
+  bind_at(main.target, mount.target);
+  roots.all[mount.target + "/"] = {.kind = DiskRoot::Kind::kOverlay,
+                                   .is_of_layout = true,
+                                   .device = roots.all.at(main.target + "/").device,
+                                   .same_as = main.target + "/"};
+}
+
+void LayoutMounts::mount_one(Opened& one, DiskRoots& roots) {
+  const std::string source = one.source.path();
+  const bool is_file = one.source.get() >= 0 && fs::is_regular_file(source);
+  const std::string& target = one.mount.target = make_mount_point(one.mount.target, !is_file);
+  check_mount(one.mount, one.source);  // a link may have led elsewhere
+  DiskRoot root{.kind = DiskRoot::Kind::kOverlay, .is_of_layout = true};
+  if (one.mount.kind == HostMount::Kind::kMemory) {
+    root.kind = DiskRoot::Kind::kMemory;
+    mount_memory(target);
+  } else if (one.mount.kind == HostMount::Kind::kShared) {
+    root.kind = DiskRoot::Kind::kShared;
+    bind_at(prepare_volume(one.mount, roots), target);
+  } else if (is_file) {
+    // An overlay needs a folder.
+    const std::string copy = next_layers();
+    fs::create_directories(fs::path(copy).parent_path());
+    if (!one.mount.is_read_only) fs::copy_file(source, copy);
+    bind_at(one.mount.is_read_only ? source : copy, target);
+  } else {
+    root.lower = std::move(one.source);
+    if (one.mount.kind == HostMount::Kind::kOwn && host_.has_image())
+      begin_with_image(roots.all.at("/"), target, root);
+    require_of_machine(mount_overlay(target, root, next_layers()),
+                       "mount " + one.mount.source + ", which must have no mounts in it");
+  }
+  ::mount("", target.c_str(), nullptr, MS_PRIVATE, nullptr);
+  root.device = (is_file ? find_parent(target) : find_file(target)).status.st_dev;
+  std::erase_if(roots.all, [&](const auto& hidden) {
+    return hidden.first.starts_with(target + "/") && hidden.second.kind != DiskRoot::Kind::kOwn;
+  });
+  roots.all[target + "/"] = std::move(root);
+}
+
+void LayoutMounts::mount_all(DiskRoots& roots) {
+  if (host_.has_image()) enter_image(roots);
+  std::map<const Opened*, const Opened*> repeated;
+  for (Opened& one : mounts_) {
+    const Opened& main = main_mount_of(one);
+    if (&main != &one) repeated[&one] = &main;
+  }
+  for (Opened& one : mounts_) {
+    if (!repeated.contains(&one)) mount_one(one, roots);
+  }
+  for (Opened& one : mounts_) {
+    if (repeated.contains(&one)) mount_again(one.mount, repeated.at(&one)->mount, roots);
+  }
+  if (roots.is_of_layout("/run")) {
+    replace_in_image(hosts_folder_.path(), kHostsFolder, roots);
+    mount_memory(make_mount_point(kProcLists, /*is_folder=*/true));
+    roots.all[kProcLists] = {};
+  }
+  for (const Opened& one : mounts_) {
+    require_of_machine(!one.mount.is_read_only || make_read_only(one.mount.target),
+                       "protect " + one.mount.target);
+  }
+}
+
+}  // namespace plumbline::programs::supervisor

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/linux/inputs/folder_view.h"
+#include "sim/linux/protocol/host_layout.h"
+#include "sim/linux/supervisor/descriptor.h"
+
+namespace plumbline::programs::supervisor {
+
+// Makes this process root of a user namespace, in which the machine's files are read-only, and
+// mounts what all hosts share. Throws Stopped.
+void leave_machine(const std::vector<HostLayout>& servers);
+// After that: mounts the view, unless it is there already. Throws Stopped.
+void show_checkout(const real::FolderView& view);
+
+// The file in kHostsFolder that stands for kNameFiles[index].
+inline std::string name_file_of(std::size_t index) { return ".names" + std::to_string(index); }
+// For one mount, without those in it. Returns false, with errno, if Linux refuses.
+bool make_read_only(const std::string& path);
+
+// Keeps the namespaces for mounts, network and IPC in which it was constructed.
+class Namespaces {
+ public:
+  Namespaces();
+
+  void enter() const;
+  // Enters new namespaces, which begin with the mounts of these and an empty /dev/shm.
+  void enter_new_host() const;
+  // Enters these namespaces, but with a copy of their mounts.
+  void enter_with_own_mounts() const;
+  // Where another process of this user finds their files.
+  std::string root() const;
+
+ private:
+  std::array<Descriptor, 3> namespaces_;
+  Descriptor root_;
+};
+
+}  // namespace plumbline::programs::supervisor

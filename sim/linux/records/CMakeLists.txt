@@ -1,0 +1,1 @@
+plumbline_room(sim_records DEPS nodes_base)

@@ -1,0 +1,118 @@
+#include <fcntl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <variant>
+
+#include "nodes/base/assert.h"
+#include "sim/linux/machine/host_users.h"
+#include "sim/linux/supervisor/calls.h"
+#include "sim/linux/supervisor/host.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+class ProcessModel : public Model {
+ public:
+  explicit ProcessModel(Host& host) : host_(host), program_(host.program) {}
+
+  bool handle(Thread& thread, const Call& call) override {
+    if (call.number == SYS_open || call.number == SYS_creat || call.number == SYS_chdir)
+      return handle_open(thread, call, 0);
+    if (call.number == SYS_openat) return handle_open(thread, call, 1);
+    if (call.number == SYS_signalfd || call.number == SYS_signalfd4) host_.has_signalfd = true;
+    return false;
+  }
+
+  void take(const Note& note) override {
+    std::visit([this](const auto& one) { on(one); }, process_note::ToSupervisor::decode(note));
+  }
+
+  void settle() override {
+    std::erase_if(unread_, [&](const auto& entry) {
+      if (program_.streams.standard.at(entry.first).has_input()) return false;
+      host_.send(process_note::InputRead{entry.first, entry.second});
+      return true;
+    });
+  }
+
+ private:
+  bool handle_open(Thread& thread, const Call& call, int index) {
+    const std::string given = thread.read_text(call.args[index]);
+    const std::string path = absolute_path(thread, index == 0 ? AT_FDCWD : call.int_arg(0), given);
+    if (const auto in_proc = path_in_proc(program_, path, path != given)) {
+      open_in_proc(program_, thread, call, index, *in_proc);
+      return true;
+    }
+    return false;
+  }
+
+  void start(const process_note::Launch& launch) {
+    program_.streams.standard[launch.command];  // which also a command that cannot start has
+    Invocation invocation{launch.words, launch.environment, launch.folder, launch.logs_stdout};
+    std::error_code error;
+    if (!launch.folder.empty()) std::filesystem::create_directories(launch.folder, error);
+    if (error) {
+      throw Stopped{"cannot-start", "cannot start a command in " + launch.folder + ": " +
+                                        error.message() + "; choose another folder"};
+    }
+    HostUser user;
+    if (!launch.user.empty() || host_.has_image()) {
+      user = find_host_user(launch.user);
+      if (std::ranges::none_of(launch.environment,
+                               [](auto& one) { return one.starts_with("HOME="); }))
+        invocation.environment.push_back("HOME=" + user.home);
+    }
+    program_.start_command(launch.command, invocation, launch.salt);
+    for (auto& [id, thread] : program_.threads) {
+      if (thread.command == launch.command) thread.settings = user.settings;
+    }
+  }
+
+  void on(const process_note::Launch& launch) {
+    try {
+      start(launch);
+    } catch (const Stopped& stopped) {
+      if (stopped.kind != "cannot-start" || !program_.streams.standard.contains(launch.command))
+        throw;
+      program_.pass_output(launch.command, FileKind::kStderr, stopped.text + "\n");
+      host_.send(process_note::Ended{launch.command, W_EXITCODE(127, 0)});
+    }
+  }
+  void on(const process_note::Input& input) {
+    program_.streams.standard.at(input.command).add_input(input.bytes);
+    unread_[input.command] += std::ssize(input.bytes);
+  }
+  void on(const process_note::CloseInput& close) {
+    program_.streams.standard.at(close.command).end_input();
+  }
+  void on(const process_note::Signal& signal) {
+    program_.signal_command(signal.command, signal.number);
+  }
+  void on(const process_note::Resumed&) {
+    for (auto& [id, thread] : program_.threads) program_.interrupt_by_stop(thread);
+  }
+  void on(const process_note::Drop& drop) {
+    program_.remove_command(drop.command);
+    unread_.erase(drop.command);
+  }
+  void on(const sim::PreemptionOrder& order) {
+    program_.preempter.follow(order, program_.scheduler.now());
+  }
+  void on(const auto&) { PLUMB_ASSERT(false, "a note that frames a step stands within it"); }
+
+  Host& host_;
+  Program& program_;
+  std::map<CommandId, std::int64_t> unread_;  // bytes of input since its pipe was last empty
+};
+
+}  // namespace
+
+std::unique_ptr<Model> make_process_model(Host& host) {
+  return std::make_unique<ProcessModel>(host);
+}
+
+}  // namespace plumbline::programs::supervisor

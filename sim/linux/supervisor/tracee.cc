@@ -1,0 +1,303 @@
+#include "sim/linux/supervisor/tracee.h"
+
+#include <elf.h>
+#include <fmt/format.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <bit>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <fstream>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "nodes/base/assert.h"
+#include "sim/linux/protocol/lines.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+// Results that only the kernel and a tracer see.
+constexpr long kRestartIfAsked = -512;  // ERESTARTSYS
+constexpr long kRestartAlways = -513;   // ERESTARTNOINTR
+constexpr long kRestartLater = -516;    // ERESTART_RESTARTBLOCK
+
+constexpr Word kIgnoredByDefault = (1 << SIGCHLD | 1 << SIGCONT | 1 << SIGURG | 1 << SIGWINCH) >> 1;
+
+bool is_interrupt(int status) { return status >> 16 == PTRACE_EVENT_STOP; }
+
+void check_copied(ssize_t copied, std::size_t size) {
+  if (copied < 0 && (errno == EPERM || errno == ENOSYS)) {
+    throw cannot_trace(fmt::format("no access to its memory: {}", std::strerror(errno)));
+  }
+  if (copied != static_cast<ssize_t>(size)) throw BadAddress{};
+}
+
+std::map<std::string, Word> signal_masks(pid_t thread) {
+  std::map<std::string, Word> masks;
+  std::ifstream status(fmt::format("/proc/{}/status", thread));
+  for (std::string name, value; std::getline(std::getline(status, name, ':'), value);) {
+    masks[name] = std::strtoull(value.c_str(), nullptr, 16);
+  }
+  return masks;
+}
+
+}  // namespace
+
+void Tracee::start(int request, int signal) {
+  if (std::exchange(has_changed_registers_, false)) ::ptrace(PTRACE_SETREGS, tid_, 0, &registers_);
+  children_.move_to_own_core(tid_, core_);
+  children_.set_own_cpuid_trap(traps_cpuid);
+  ::ptrace(static_cast<decltype(PTRACE_CONT)>(request), tid_, 0, long{signal});
+}
+
+int Tracee::note_stop(int status) {
+  if (WIFSTOPPED(status)) ::ptrace(PTRACE_GETREGS, tid_, 0, &registers_);
+  is_stopped_by_filter_ = status >> 16 == PTRACE_EVENT_SECCOMP;
+  return status;
+}
+
+int Tracee::resume(int request, int signal) {
+  start(request, signal);
+  const int status = note_stop(children_.wait(tid_));
+  const bool is_stale = std::exchange(may_have_interrupt_, false) && is_interrupt(status);
+  return is_stale ? resume(request, 0) : status;
+}
+
+void Tracee::resume_within_call(int request) {
+  if (!WIFSTOPPED(resume(request, 0))) throw killed_from_outside(SIGKILL);
+}
+
+int Tracee::run(int signal) {
+  const int request = stops_at_all_calls ? PTRACE_SYSCALL : PTRACE_CONT;
+  if (!patience) return resume(request, signal);
+  // An interrupt might cut this call short, or make the filter stop it twice.
+  if (is_before_call() || is_entering_call()) {
+    const int status = resume(PTRACE_SYSCALL, signal);
+    if (stops_at_all_calls || !WIFSTOPPED(status) || status >> 16 != 0) return status;
+  }
+  start(request, signal);
+  const std::optional<int> status = children_.wait(tid_, patience);
+  const bool may_be_stale = std::exchange(may_have_interrupt_, false);
+  if (!status) return interrupt();
+  note_stop(*status);
+  return may_be_stale && is_interrupt(*status) ? run() : *status;
+}
+
+bool Tracee::is_entering_call() const {
+  return stops_at_all_calls && call().number != -1 && static_cast<long>(registers_.rax) == -ENOSYS;
+}
+
+int Tracee::interrupt() {
+  const user_regs_struct before = registers_;
+  ::ptrace(PTRACE_INTERRUPT, tid_, 0, 0);
+  const int status = note_stop(children_.wait(tid_));
+  if (is_interrupt(status)) {
+    if (std::memcmp(&before, &registers_, sizeof before) != 0) complete_interrupted_call();
+    return status;
+  }
+  // If the thread had stopped already, the interrupt is still pending. It must not reach a call.
+  const bool is_at_filter = is_before_call();
+  may_have_interrupt_ = true;
+  if (!is_at_filter && !(status == W_STOPCODE(SIGTRAP) && is_entering_call())) return status;
+  rewind_call();
+  finish();  // any stop takes the interrupt with it
+  if (is_at_filter) return resume(PTRACE_CONT, 0);
+  while (!is_entering_call()) finish();
+  return status;
+}
+
+void Tracee::rewind_call() {
+  constexpr Word kBytesOfSyscall = 2;
+  answer(call().number);
+  registers_.rip -= kBytesOfSyscall;
+}
+
+// The calls that pass never block, but a few end early for a signal, and so for an interrupt.
+void Tracee::complete_interrupted_call() {
+  const Call first = call();
+  const auto result = static_cast<long>(registers_.rax);
+  if (first.number != -1 && result == -EINTR) return repeat();
+  if ((first.number != SYS_getdents && first.number != SYS_getdents64) || result <= 0) return;
+  const user_regs_struct after = registers_;
+  set_call(first.with(1, first.args[1] + result).with(2, first.args[2] - result));
+  rewind_call();
+  finish();  // to its entry
+  finish();
+  const long more = std::max(static_cast<long>(registers_.rax), 0L);
+  change_registers() = after;
+  registers_.rax += more;
+}
+
+int Tracee::step(int signal) { return resume(PTRACE_SINGLESTEP, signal); }
+
+void Tracee::finish() { resume_within_call(PTRACE_SYSCALL); }
+
+int Tracee::run_to_result() { return resume(PTRACE_SYSCALL, 0); }
+
+bool Tracee::is_before_call() const { return is_stopped_by_filter_ && call().number != -1; }
+
+bool Tracee::will_repeat_call() const {
+  const auto result = static_cast<long>(registers_.rax);
+  return call().number != -1 && result <= kRestartIfAsked && result >= kRestartLater;
+}
+
+user_regs_struct& Tracee::change_registers() {
+  has_changed_registers_ = true;
+  return registers_;
+}
+
+void Tracee::load_registers() { ::ptrace(PTRACE_GETREGS, tid_, 0, &registers_); }
+
+std::string Tracee::vector_registers() const {
+  std::string bytes(16 << 10, '\0');
+  iovec area{bytes.data(), bytes.size()};
+  if (::ptrace(PTRACE_GETREGSET, tid_, NT_X86_XSTATE, &area) != 0)
+    ::ptrace(PTRACE_GETREGSET, tid_, NT_PRFPREG, &area);
+  // The header says which parts were in use when the kernel last saved them.
+  return bytes.substr(0, area.iov_len).erase(464, 112);
+}
+
+Call Tracee::call() const {
+  const user_regs_struct& r = registers_;
+  return {static_cast<long>(r.orig_rax), {r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9}};
+}
+
+void Tracee::answer(long result) {
+  change_registers().orig_rax = -1;
+  registers_.rax = result;
+}
+
+void Tracee::set_call(const Call& call) {
+  user_regs_struct& r = change_registers();
+  r.orig_rax = call.number;
+  std::tie(r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9) = std::tuple_cat(call.args);
+}
+
+long Tracee::replace_call(const Call& call, bool may_block) {
+  const user_regs_struct before = registers_;
+  user_regs_struct& r = registers_;
+  set_call(call);
+  // To the call, the pending interrupt looks like a signal: it does what it can at once, and
+  // returns where it would sleep. The interrupt then stops the thread before the kernel restarts
+  // the call.
+  if (may_block) ::ptrace(PTRACE_INTERRUPT, tid_, 0, 0);
+  resume_within_call(may_block ? PTRACE_CONT : PTRACE_SYSCALL);
+  long result = static_cast<long>(r.rax);
+  if (result == -EINTR || result == kRestartLater) result = kBlocked;
+  change_registers() = before;
+  r.rax = result;
+  return result == kRestartIfAsked ? kBlocked : result;
+}
+
+void Tracee::repeat() { change_registers().rax = kRestartAlways; }
+
+long Tracee::attempt_next(const Call& call) {
+  repeat();
+  without_signals([this] { resume_within_call(PTRACE_CONT); });
+  return attempt(call);
+}
+
+Word Tracee::blocked_signals() const {
+  Word signals = 0;
+  ::ptrace(PTRACE_GETSIGMASK, tid_, sizeof signals, &signals);
+  return signals;
+}
+
+void Tracee::block_signals(Word signals) const {
+  ::ptrace(PTRACE_SETSIGMASK, tid_, sizeof signals, &signals);
+}
+
+void Tracee::without_signals(const std::function<void()>& work) const {
+  const Word blocked = blocked_signals();
+  block_signals(~Word{0});
+  work();
+  block_signals(blocked);
+}
+
+void Tracee::before_entry(const std::function<void()>& work) {
+  // 1: xchg %rax, %rbx; mov %ebp, %eax; syscall; jmp 1b
+  // The filter stops each getpid of this loop, and rbx then has the result of the call before it.
+  constexpr Word kCallsInLoop = 0xf8eb'050f'e889'9348;
+  const user_regs_struct entry = registers_;
+  const long code = ::ptrace(PTRACE_PEEKTEXT, tid_, entry.rip, 0);
+  if (::ptrace(PTRACE_POKETEXT, tid_, entry.rip, kCallsInLoop) != 0)
+    throw cannot_trace(fmt::format("no access to its code: {}", std::strerror(errno)));
+  change_registers().rbp = SYS_getpid;
+  without_signals([&] {
+    resume_within_call(PTRACE_CONT);
+    work();
+  });
+  ::ptrace(PTRACE_POKETEXT, tid_, entry.rip, code);
+  change_registers() = entry;
+  answer(0);  // the result of the exec
+}
+
+long Tracee::inject(const Call& call) {
+  PLUMB_ASSERT(is_before_call() && this->call().number == SYS_getpid);
+  set_call(call);
+  resume_within_call(PTRACE_CONT);
+  return static_cast<long>(registers_.rbx);
+}
+
+void Tracee::read(Word address, void* into, std::size_t size) const {
+  const iovec here{into, size};
+  const iovec there{std::bit_cast<void*>(address), size};
+  check_copied(::process_vm_readv(tid_, &here, 1, &there, 1, 0), size);
+}
+
+void Tracee::write(Word address, std::string_view bytes) const {
+  const iovec here{const_cast<char*>(bytes.data()), bytes.size()};
+  const iovec there{std::bit_cast<void*>(address), bytes.size()};
+  check_copied(::process_vm_writev(tid_, &here, 1, &there, 1, 0), bytes.size());
+}
+
+std::string Tracee::read_text(Word address) const {
+  std::string text;
+  for (;;) {
+    char piece[256];  // aligned, so that it lies within one page
+    const std::size_t size = sizeof piece - (address + text.size()) % sizeof piece;
+    read(address + text.size(), piece, size);
+    const std::size_t length = ::strnlen(piece, size);
+    text.append(piece, length);
+    if (length < size) return text;
+  }
+}
+
+bool Tracee::has_signal() const {
+  auto masks = signal_masks(tid_);
+  const Word ignored = masks["SigIgn"] | (kIgnoredByDefault & ~masks["SigCgt"]);
+  return ((masks["SigPnd"] | masks["ShdPnd"]) & ~masks["SigBlk"] & ~ignored) != 0;
+}
+
+bool Tracee::has_handler(int signal) const {
+  return signal_masks(tid_)["SigCgt"] >> (signal - 1) & 1;
+}
+
+bool Tracee::is_pending(int signal) const {
+  auto masks = signal_masks(tid_);
+  return (masks["SigPnd"] | masks["ShdPnd"]) >> (signal - 1) & 1;
+}
+
+bool Tracee::is_ignored_or_pending(int signal) const {
+  auto masks = signal_masks(tid_);
+  return (masks["SigIgn"] | masks["SigPnd"] | masks["ShdPnd"]) >> (signal - 1) & 1;
+}
+
+bool Tracee::is_fatal(int signal) const {
+  auto masks = signal_masks(tid_);
+  return ~(masks["SigCgt"] | masks["SigIgn"] | kIgnoredByDefault) >> (signal - 1) & 1;
+}
+
+std::string Tracee::path_of(int descriptor) const {
+  return fmt::format("/proc/{}/fd/{}", tid_, descriptor);
+}
+
+}  // namespace plumbline::programs::supervisor

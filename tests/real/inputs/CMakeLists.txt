@@ -1,1 +1,0 @@
-plumbline_tests(test_real_inputs DEPS real_inputs)

@@ -1,0 +1,3 @@
+plumbline_tests(test_scenarios_processes DEPS scenarios_processes nodes_replica)
+target_compile_definitions(test_scenarios_processes PRIVATE PLUMBD="$<TARGET_FILE:plumbd>")
+add_dependencies(test_scenarios_processes plumbd)

@@ -1,1 +1,0 @@
-plumbline_tests(test_scenarios_programs DEPS scenarios_programs)

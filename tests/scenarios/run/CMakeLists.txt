@@ -1,0 +1,1 @@
+plumbline_tests(test_scenarios_run DEPS scenarios_run scenarios_explain scenarios_map)

@@ -1,0 +1,69 @@
+// What a swarm with `variety_ppm` draws, and what the clients then do.
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <map>
+#include <set>
+
+#include "scenarios/spec/scenario_file.h"
+#include "scenarios/swarm/swarm_variety.h"
+#include "tests/scenarios/run/small_run.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+Scenario with_all_variety(Scenario scenario, std::uint64_t seed,
+                          const System& system = map_only().first()) {
+  KeyedRandom random(seed);
+  add_variety(scenario, system, 1'000'000, random);
+  return scenario;
+}
+
+TEST(Variety, SizesSpreadOverAllMagnitudesOfTheirRange) {
+  System system{.name = "paged"};
+  system.options = {{"page", "", 0, {0, 1 << 20}, Range{1, 4'096}}};
+  std::multiset<std::int64_t> sizes;
+  for (std::uint64_t seed = 0; seed < 200; ++seed)
+    sizes.insert(with_all_variety({}, seed, system).option("page"));
+  EXPECT_EQ(*sizes.begin(), 1);
+  EXPECT_GE(sizes.count(1), 10U);
+  EXPECT_GT(*sizes.rbegin(), 2'048);
+  EXPECT_LE(*sizes.rbegin(), 4'096);
+}
+
+TEST(Variety, ADrawnScenarioIsAGoodFile) {
+  for (std::uint64_t seed = 0; seed < 50; ++seed) {
+    const Scenario drawn = with_all_variety(small_scenario(), seed);
+    const auto read = parse_scenario(to_json(drawn), "drawn");
+    ASSERT_TRUE(read.ok()) << read.error().detail;
+    EXPECT_EQ(read->workloads, drawn.workloads);
+    EXPECT_EQ(read->cluster, drawn.cluster);
+  }
+}
+
+TEST(Variety, ClientsKeepAllServersIfOneMayNotReturn) {
+  Scenario scenario = small_scenario();
+  EXPECT_TRUE(with_all_variety(scenario, 1).workloads.front().servers_reached);
+  scenario.faults.front().stays = true;
+  EXPECT_FALSE(with_all_variety(scenario, 1).workloads.front().servers_reached);
+}
+
+TEST(Variety, EachClientIsServedThroughTheOneServerThatItReaches) {
+  RunRequest request = small_request();
+  request.scenario.strict = true;
+  for (WorkloadSpec& spec : request.scenario.workloads) spec.servers_reached = 1;
+  SimRun whole(request);
+  whole.run();
+  const RunResult result = whole.judge();
+  EXPECT_EQ(result.verdict, RunVerdict::kPass) << result.sentence;
+  std::map<NodeId, std::set<NodeId>> servers_by_client;
+  for (const sim::Request& one : whole.cluster().simulation().ledger().requests()) {
+    if (one.answer == marks::Answer::kServed) servers_by_client[one.client].insert(one.server);
+  }
+  EXPECT_EQ(servers_by_client.size(), 5U);
+  for (const auto& [client, servers] : servers_by_client) EXPECT_EQ(servers.size(), 1U);
+}
+
+}  // namespace
+}  // namespace plumbline::scenarios

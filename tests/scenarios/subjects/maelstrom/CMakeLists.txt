@@ -1,0 +1,1 @@
+plumbline_tests(test_scenarios_maelstrom DEPS scenarios_maelstrom)

@@ -1,1 +1,0 @@
-plumbline_tests(test_scenarios_run DEPS scenarios_run scenarios_explore scenarios_map)

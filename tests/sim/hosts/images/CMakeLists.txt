@@ -1,4 +1,0 @@
-add_executable(on_images on_images.cc)
-target_link_libraries(on_images PRIVATE scenarios_hosts real_images nodes_json)
-target_compile_options(on_images PRIVATE -O0)
-plumbline_script(roots $<TARGET_FILE:on_images> NAME hosts_images CASES Root Users Mounts Long)

@@ -1,0 +1,1 @@
+plumbline_tests(test_sim_inputs DEPS sim_inputs)

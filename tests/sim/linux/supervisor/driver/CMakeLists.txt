@@ -1,0 +1,13 @@
+add_executable(supervise supervise.cc)
+target_link_libraries(supervise PRIVATE sim_linux)
+if(SECCOMP_INCLUDE)
+  add_executable(print_calls print_calls.cc)
+  target_link_libraries(print_calls PRIVATE sim_linux)
+endif()
+if(SECCOMP_INCLUDE)
+  # Without the flags of the tree, because the sanitizers make calls that the supervisor refuses.
+  add_executable(spinner spinner.cc)
+  target_compile_features(spinner PRIVATE cxx_std_20)
+  target_compile_options(spinner PRIVATE -O2)
+  target_link_libraries(spinner PRIVATE Threads::Threads)
+endif()

@@ -6,32 +6,33 @@
 namespace plumbline::cli {
 
 std::string change_of(const std::string& input) {
-  return real::is_listing(input) ? "the folder " + input + " has other entries"
-                                 : input + " has changed";
+  return inputs::is_listing(input) ? "the folder " + input + " has other entries"
+                                   : input + " has changed";
 }
 
 std::vector<std::string> changed_inputs(std::string_view recorded, std::string_view now) {
-  const real::Inputs before = scenarios::parse_inputs(recorded);
-  const real::Inputs after = scenarios::parse_inputs(now);
+  const inputs::Inputs before = scenarios::parse_inputs(recorded);
+  const inputs::Inputs after = scenarios::parse_inputs(now);
   std::vector<std::string> changes;
   if (before.empty()) return changes;
   // Paths can be thousands. They must not hide a changed service or variable, nor the machine.
   constexpr std::size_t kPathsShownMax = 6;
   std::size_t paths = 0;
   const auto add = [&](const std::string& name, const std::string& change) {
-    if (!real::is_path(name) || ++paths <= kPathsShownMax) changes.push_back(change);
+    if (!inputs::is_path(name) || ++paths <= kPathsShownMax) changes.push_back(change);
   };
   const auto add_changed = [&](bool of_listings) {
     for (const auto& [name, hash] : after) {
-      if (real::is_listing(name) == of_listings && before.contains(name) && before.at(name) != hash)
+      if (inputs::is_listing(name) == of_listings && before.contains(name) &&
+          before.at(name) != hash)
         add(name, change_of(name));
     }
   };
   // Lookups follow from the PATH and from the folder, which have their own lines.
-  const auto add_only_in = [&](const real::Inputs& one, const real::Inputs& other,
+  const auto add_only_in = [&](const inputs::Inputs& one, const inputs::Inputs& other,
                                const char* text) {
     for (const auto& [name, hash] : one) {
-      if (!other.contains(name) && (real::is_file(name, hash) || !real::is_path(name)))
+      if (!other.contains(name) && (inputs::is_file(name, hash) || !inputs::is_path(name)))
         add(name, name + text);
     }
   };

@@ -93,9 +93,10 @@ Status try_each_store(Doctor& doctor, const Program& program) {
   return {};
 }
 
-reports::Json report_needs(const Doctor& doctor, const std::vector<programs::MachineNeed>& needs) {
+reports::Json report_needs(const Doctor& doctor,
+                           const std::vector<supervisor::MachineNeed>& needs) {
   reports::Json rows = reports::Json::array();
-  for (const programs::MachineNeed& need : needs) {
+  for (const supervisor::MachineNeed& need : needs) {
     rows.push_back(
         {{"ok", need.is_met}, {"what", need.name}, {"advice", need.is_met ? "" : need.remedy}});
     const std::string line =
@@ -133,7 +134,7 @@ struct DoctorOptions {
 Exit run_doctor(const Program& program, const DoctorOptions& options, const ProbeMachine& probe) {
   Doctor doctor{.is_json = options.format == "json"};
   if (!options.is_for_server) check_for_stores(doctor, program);
-  const std::vector<programs::MachineNeed> needs = probe();
+  const std::vector<supervisor::MachineNeed> needs = probe();
   const reports::Json rows = report_needs(doctor, needs);
   // Only unchanged programs have these needs, so a machine without them is otherwise healthy.
   const auto is_missing = [](const auto& need) { return need.is_essential && !need.is_met; };

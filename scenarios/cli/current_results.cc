@@ -29,9 +29,9 @@ WhyOutdated test_of_inputs(const scenarios::CampaignOptions& campaign) {
     if (folder == folders.end())
       return "the command, a variable, the machine or a path at the start has changed";
     for (const auto& [name, hash] : inputs.items()) {
-      if (!real::is_path(name)) continue;
+      if (!inputs::is_path(name)) continue;
       const auto [known, is_new] = now.try_emplace(folder->second / name);
-      if (is_new) known->second = hex16(real::hash_input(known->first));
+      if (is_new) known->second = hex16(inputs::hash_input(known->first));
       if (hash != known->second) return change_of(name);
     }
     return std::nullopt;

@@ -9,7 +9,7 @@
 namespace plumbline::cli {
 
 // The library of commands does not link the supervisor, so the program passes its probe.
-using ProbeMachine = std::function<std::vector<programs::MachineNeed>()>;
+using ProbeMachine = std::function<std::vector<supervisor::MachineNeed>()>;
 
 // `probe` reports what `sim --bin` and `sim --server` need.
 void add_doctor(CLI::App& app, Program& program, const ProbeMachine& probe);

@@ -68,7 +68,7 @@ void adopt_program(const FollowUp& campaign, scenarios::Scenario& saved) {
   program.command = now.command;
   program.lockstep = now.lockstep;
   const auto is_named = [](const std::string& one) {
-    return !real::locates_runtime(real::name_of_variable(one));
+    return !inputs::locates_runtime(inputs::name_of_variable(one));
   };
   std::erase_if(program.variables, is_named);
   std::ranges::copy_if(now.variables, std::back_inserter(program.variables), is_named);

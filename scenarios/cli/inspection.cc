@@ -59,7 +59,7 @@ fs::path choose_folder_of_cores(const std::string& run, const std::string& out,
 
 void add_core(const programs::Core& core, Inspected& found) {
   const programs::CoreFile& file = core.file;
-  const std::string command = real::masked(file.command);
+  const std::string command = inputs::masked(file.command);
   reports::Json json = {{"node", core.node},
                         {"at_us", core.at.ns / 1'000},
                         {"process", file.process},
@@ -154,7 +154,7 @@ void run_command(scenarios::SimRun& run, NodeId node, const std::string& line, I
   log.erase(0, log.starts_with(log_before) ? log_before.size() : log.size());
 
   const bool is_cut = output.size() == kExecOutputMax;
-  output = real::masked(output);
+  output = inputs::masked(output);
   reports::Json& json = found.json["exec"];
   json = {{"output", output},
           {"log", log},

@@ -25,9 +25,9 @@ int main(int argc, char** argv) {
   using namespace plumbline::cli;
   using namespace plumbline::scenarios;
   if (argc > 2 && argv[1] == plumbline::programs::kSuperviseCommand)
-    return plumbline::programs::supervise({argv + 2, argv + argc});
-  if (argc > 1 && argv[1] == plumbline::programs::kSuperviseHostsCommand)
-    return plumbline::programs::supervise_hosts();
+    return plumbline::supervisor::supervise({argv + 2, argv + argc});
+  if (argc > 1 && argv[1] == plumbline::supervisor::kSuperviseHostsCommand)
+    return plumbline::supervisor::supervise_hosts();
   // The standard error of `rerun` becomes part of a verdict.
   if (plumbline::kIsQuickBuild && argc > 1 && std::string(argv[1]) != "rerun")
     print_note("note: %s\n", plumbline::kQuickBuildNote);
@@ -53,8 +53,8 @@ int main(int argc, char** argv) {
   Program program{.systems = systems, .suites = "scenarios/suites", .store_suites = store_suites};
   const auto add_full_doctor = +[](CLI::App& app, Program& self) {
     add_doctor(app, self, [] {
-      auto needs = plumbline::programs::probe_machine();
-      for (const auto& need : plumbline::programs::probe_options()) needs.push_back(need);
+      auto needs = plumbline::supervisor::probe_machine();
+      for (const auto& need : plumbline::supervisor::probe_options()) needs.push_back(need);
       needs.push_back(plumbline::hosts::probe_hosts());
       return needs;
     });

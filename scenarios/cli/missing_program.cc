@@ -30,16 +30,16 @@ std::set<fs::path> folders_on_path(const scenarios::ProgramSpec& program) {
 }
 
 // The replay has looked for a file on the PATH that the record has, and has read none of that name.
-std::string missing_from_inputs(const real::Inputs& recorded, const real::Inputs& now,
+std::string missing_from_inputs(const inputs::Inputs& recorded, const inputs::Inputs& now,
                                 const scenarios::ProgramSpec& program) {
   std::set<fs::path> read;
   for (const auto& [name, hash] : now) {
-    if (real::is_file(name, hash)) read.insert(fs::path(name).filename());
+    if (inputs::is_file(name, hash)) read.insert(fs::path(name).filename());
   }
   const std::set<fs::path> folders = folders_on_path(program);
   for (const auto& [name, hash] : recorded) {
     const fs::path path = (fs::path(program.folder) / name).lexically_normal();
-    if (real::is_file(name, hash) && now.contains(name) && !read.contains(path.filename()) &&
+    if (inputs::is_file(name, hash) && now.contains(name) && !read.contains(path.filename()) &&
         folders.contains(path.parent_path() / ""))
       return path.filename();
   }

@@ -97,11 +97,11 @@ std::optional<scenarios::RunFile> RealSetup::adopt_simulated_run(const std::stri
   if (level.empty() && !program.levels.empty()) level = program.levels.front();
   may_lose_writes = may_lose_writes || program.server->may_lose_writes;
   for (const std::string& one : program.server->variables) {
-    if (!real::with_values_of_shell({one}).empty()) continue;
+    if (!inputs::with_values_of_shell({one}).empty()) continue;
     print_note("note: the run has not saved the value of %s, and your shell lacks it\n",
                reports::plain(one.substr(0, one.find('='))).c_str());
   }
-  for (const std::string& one : real::with_values_of_shell(program.server->variables))
+  for (const std::string& one : inputs::with_values_of_shell(program.server->variables))
     ::setenv(one.substr(0, one.find('=')).c_str(), one.substr(one.find('=') + 1).c_str(), 0);
   scenario.program.reset();
   scenario.network = {};
@@ -125,15 +125,15 @@ Result<scenarios::Systems> RealSetup::open(const scenarios::Systems& own) {
   if (const checker::Status known = checker::check_names(check); !known)
     return Error{Errc::kInvalid, "--level: " + known.problem().reason};
   // A foreign server inherits the whole environment.
-  const auto hide_secrets = [](const real::OwnFiles& files) {
-    real::use_secrets(real::Secrets(real::secrets_of_shell(files)));
+  const auto hide_secrets = [](const inputs::OwnFiles& files) {
+    inputs::use_secrets(inputs::Secrets(inputs::secrets_of_shell(files)));
   };
   if (!launch.empty()) hide_secrets({.text = launch, .commands = launch});
   if (server.empty()) return own;
   const auto file = has_targets ? harness::ServerFile::read_for_targets(server)
                                 : harness::ServerFile::read(server);
-  hide_secrets(file ? file->own_files() : real::OwnFiles());
-  if (!file) return Error{Errc::kInvalid, "--server " + real::masked_quotes(file.error().detail)};
+  hide_secrets(file ? file->own_files() : inputs::OwnFiles());
+  if (!file) return Error{Errc::kInvalid, "--server " + inputs::masked_quotes(file.error().detail)};
   server_file = *file;
   may_lose_writes = may_lose_writes || file->declared().may_lose_writes;
   return scenarios::Systems(own.program(), {harness::server_system(*file, "")});

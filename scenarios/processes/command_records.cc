@@ -8,7 +8,7 @@ std::vector<std::string> CommandRecords::variables_for(const std::string& log, T
   std::string name = std::filesystem::path(log).filename();
   if (name.ends_with(".log")) name = std::filesystem::path(name).stem();
   if (!folders_.contains(name)) {
-    auto folder = real::RecordFolder::create(parent_);
+    auto folder = records::RecordFolder::create(parent_);
     if (!folder) {
       status_ = folder.error();
       return {};
@@ -16,9 +16,9 @@ std::vector<std::string> CommandRecords::variables_for(const std::string& log, T
     if (!parent_.empty()) (*folder)->open_to_all_users();
     folders_[name] = std::move(*folder);
   }
-  real::RecordFolder& folder = *folders_.at(name);
+  records::RecordFolder& folder = *folders_.at(name);
   for (const std::string& record : folder.take_new()) tally_.take(name, record, now);
-  return real::variables_for_records(folder.path());
+  return records::variables_for_records(folder.path());
 }
 
 void CommandRecords::follow(TrueTime now) {

@@ -31,7 +31,7 @@ class CommandRecords {
 
  private:
   const std::string parent_;
-  std::map<std::string, std::unique_ptr<real::RecordFolder>> folders_;  // by the name of the log
+  std::map<std::string, std::unique_ptr<records::RecordFolder>> folders_;  // by the name of the log
   assertions::Tally tally_;
   Status status_;
 };

@@ -240,7 +240,7 @@ Status ProcessCluster::start_nodes(Duration limit) {
 Status ProcessCluster::start_process(NodeId node) {
   if (is_up(node)) return {};
   std::vector<std::string> variables = records_.variables_for(process(node).log(), now());
-  if (script_ != nullptr) variables = real::overridden(variables, script_->variables_of(node));
+  if (script_ != nullptr) variables = inputs::overridden(variables, script_->variables_of(node));
   process(node).set_variables(std::move(variables));
   return process(node).start();
 }

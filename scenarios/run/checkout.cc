@@ -39,7 +39,7 @@ bool shares_entry(const fs::path& folder, const fs::path& recorded, const fs::pa
 std::vector<fs::path> candidate_folders(const fs::path& current, const fs::path& origin,
                                         const fs::path& recorded) {
   std::vector<fs::path> folders;
-  const fs::path top = real::top_of_checkout(current);
+  const fs::path top = inputs::top_of_checkout(current);
   const auto add_all_above = [&](fs::path folder) {
     for (; folder.has_relative_path(); folder = folder.parent_path()) folders.push_back(folder);
   };
@@ -49,9 +49,9 @@ std::vector<fs::path> candidate_folders(const fs::path& current, const fs::path&
          above = above.parent_path())
       folders.push_back(top / recorded.lexically_relative(above));
   };
-  if (lies_in(origin, recorded) && real::top_of_checkout(recorded) == top) folders = {recorded};
+  if (lies_in(origin, recorded) && inputs::top_of_checkout(recorded) == top) folders = {recorded};
   folders.push_back(current);
-  if (real::is_top_of_checkout(top)) add_all_below_top();
+  if (inputs::is_top_of_checkout(top)) add_all_below_top();
   add_all_above(current);
   add_all_above(origin);
   add_all_below_top();
@@ -81,12 +81,12 @@ fs::path choose_folder(const ProgramSpec& program, std::string_view origin) {
 ProgramSpec in_folder(ProgramSpec program, const std::string& folder) {
   const auto follow = [&](const std::string& former) {
     if (!former.starts_with('/') || former == "/") return;
-    const real::FolderView view = real::view_of(folder, former);
+    const inputs::FolderView view = inputs::view_of(folder, former);
     for (std::string& word : program.command) word = view.with_real_paths(word);
     for (auto* list : {&program.variables, program.server ? &program.server->variables : nullptr}) {
       if (list == nullptr) continue;
       for (std::string& one : *list) {
-        if (real::name_of_variable(one) != "HOME") one = view.with_real_paths(one);
+        if (inputs::name_of_variable(one) != "HOME") one = view.with_real_paths(one);
       }
     }
   };
@@ -111,7 +111,7 @@ std::string describe_program(const ProgramSpec& shown) {
   const ProgramSpec program = in_folder(shown, shown.folder);
   std::string text;
   for (const std::string& one : program.server ? program.server->variables : program.variables) {
-    if (!real::locates_runtime(real::name_of_variable(one))) text += one + " ";
+    if (!inputs::locates_runtime(inputs::name_of_variable(one))) text += one + " ";
   }
   for (const std::string& word : program.command) text += word + " ";
   return text + "in " + program.folder;

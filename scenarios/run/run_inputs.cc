@@ -23,7 +23,7 @@ void add_texts_of(const Value& value, std::set<Value>& texts) {
 }
 
 Value masked_value(const Value& value, const std::set<Value>& spared) {
-  if (value.is_string() && !spared.contains(value)) return real::masked(value.text());
+  if (value.is_string() && !spared.contains(value)) return inputs::masked(value.text());
   if (!value.is_list()) return value;
   Value::List list;
   for (const Value& one : value.list()) list.push_back(masked_value(one, spared));
@@ -33,7 +33,7 @@ Value masked_value(const Value& value, const std::set<Value>& spared) {
 }  // namespace
 
 checker::History masked_history(const Scenario& scenario, checker::History history) {
-  if (real::secrets_in_use().empty()) return history;
+  if (inputs::secrets_in_use().empty()) return history;
   // Only the calls of the function generate come from a program.
   const bool has_own_calls = !scenario.workloads.empty() && scenario.workloads[0].kind == "own";
   std::set<Value> ours;
@@ -45,21 +45,21 @@ checker::History masked_history(const Scenario& scenario, checker::History histo
     for (Value& one : op.results) one = masked_value(one, ours);
     if (!has_own_calls) continue;
     for (Value& one : op.arguments) one = masked_value(one, ours);
-    op.key = real::masked(op.key.view());
+    op.key = inputs::masked(op.key.view());
   }
   return history;
 }
 
-std::string inputs_text(const real::Inputs& inputs) {
+std::string inputs_text(const inputs::Inputs& inputs) {
   std::string text;
   for (const auto& [name, hash] : inputs)
-    text +=
-        hex16(hash) + "\t" + for_terminal(real::is_path(name) ? real::masked(name) : name) + "\n";
+    text += hex16(hash) + "\t" + for_terminal(inputs::is_path(name) ? inputs::masked(name) : name) +
+            "\n";
   return text;
 }
 
-real::Inputs parse_inputs(std::string_view text) {
-  real::Inputs inputs;
+inputs::Inputs parse_inputs(std::string_view text) {
+  inputs::Inputs inputs;
   std::istringstream lines{std::string(text)};
   for (std::string line; std::getline(lines, line);) {
     if (line.ends_with('\r')) line.pop_back();
@@ -74,25 +74,25 @@ real::Inputs parse_inputs(std::string_view text) {
 std::string hash_of_start(const ProgramSpec& program) {
   std::uint64_t all = 0;
   for (const auto& [name, hash] : program.start_inputs) {
-    if (!real::is_listing(name)) all = combine(hash_bytes(name, all), hash);
+    if (!inputs::is_listing(name)) all = combine(hash_bytes(name, all), hash);
   }
   return hex16(all);
 }
 
 std::map<std::string, std::string> inputs_beyond_start(const ProgramSpec& program,
-                                                       const real::Inputs& inputs) {
+                                                       const inputs::Inputs& inputs) {
   std::map<std::string, std::string> others = {{kStartInput, hash_of_start(program)}};
   for (const auto& [name, hash] : inputs) {
     const auto start = program.start_inputs.find(name);
-    if (real::is_listing(name) || start == program.start_inputs.end() || start->second != hash)
+    if (inputs::is_listing(name) || start == program.start_inputs.end() || start->second != hash)
       others[name] = hex16(hash);
   }
   return others;
 }
 
-bool has_secret(const real::Inputs& inputs) {
+bool has_secret(const inputs::Inputs& inputs) {
   return std::ranges::any_of(inputs, [](const auto& input) {
-    return !real::is_path(input.first) && input.second == real::kHiddenInput;
+    return !inputs::is_path(input.first) && input.second == inputs::kHiddenInput;
   });
 }
 

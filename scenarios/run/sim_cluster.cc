@@ -47,7 +47,7 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
         recorded_events_[simulation_.now()] = simulation_.events();
         return simulation_.now();
       }) {
-  sim::text_mask = scenario.subject().is_foreign ? real::masked : nullptr;
+  sim::text_mask = scenario.subject().is_foreign ? inputs::masked : nullptr;
   const std::int64_t all = scenario.cluster.nodes.low + scenario.cluster.spares.low;
   for (std::int64_t i = 1; i <= all; ++i) {
     const NodeId node(static_cast<std::uint32_t>(i));

@@ -24,7 +24,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::string text(reinterpret_cast<const char*>(data), size);
   if (may_be_failure(text) && describe_failure(text).empty()) std::abort();
   const auto finds_failure = [](const std::string& bytes) {
-    plumbline::real::RecordSplitter splitter;
+    plumbline::records::RecordSplitter splitter;
     return std::ranges::any_of(splitter.add(bytes), [](const std::string& line) {
       const Record found = parse_record(line);
       const auto* const one = std::get_if<Assertion>(&found);

@@ -17,7 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view input(reinterpret_cast<const char*>(data), size);
   const std::size_t zero = std::min(input.find('\0'), size);
   const std::string_view text = input.substr(zero);
-  const real::Secrets secrets(real::parse_env_file(input.substr(0, zero)));
+  const inputs::Secrets secrets(inputs::parse_env_file(input.substr(0, zero)));
   for (const std::string& shown : {secrets.mask(text), secrets.mask_quoted(text)}) {
     if (shown != text && shown.find("${") == std::string::npos) std::abort();
   }

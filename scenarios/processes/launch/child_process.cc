@@ -71,14 +71,14 @@ void report_and_leave(const Prepared& prepared) {
        ::chdir(prepared.folder_on_host) != 0))
     report_and_leave(prepared);
   if (prepared.only_writable_folder != nullptr &&
-      !real::make_files_read_only(prepared.only_writable_folder))
+      !inputs::make_files_read_only(prepared.only_writable_folder))
     report_and_leave(prepared);
   if (prepared.input >= 0) ::dup2(prepared.input, STDIN_FILENO);
   ::dup2(prepared.channel >= 0 ? prepared.channel : prepared.output, STDOUT_FILENO);
   ::dup2(prepared.output, STDERR_FILENO);
   const int report = ::dup2(prepared.report, 3);
   ::fcntl(report, F_SETFD, FD_CLOEXEC);
-  real::close_from(4);
+  descriptors::close_from(4);
   ::execve(program, prepared.arguments.data(), prepared.environment.data());
   Prepared failed = prepared;
   failed.report = report;

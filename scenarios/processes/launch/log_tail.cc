@@ -28,17 +28,17 @@ std::string last_output_in(std::istream&& file) {
   }
   std::string text;
   for (const std::string& line : lines)
-    text += "\n  | " + for_terminal(real::masked(line).substr(0, kColumnsMax));
+    text += "\n  | " + for_terminal(inputs::masked(line).substr(0, kColumnsMax));
   return text;
 }
 
 void LogTail::mask_logs() const {
-  if (real::secrets_in_use().empty()) return;
+  if (inputs::secrets_in_use().empty()) return;
   std::error_code failed;
   for (const auto& entry : std::filesystem::directory_iterator(folder_, failed)) {
     if (!entry.is_regular_file(failed) || entry.path().extension() == ".tsv") continue;
-    const std::string text = real::bytes_of_file(entry.path());
-    if (const std::string shown = real::masked(text); shown != text)
+    const std::string text = inputs::bytes_of_file(entry.path());
+    if (const std::string shown = inputs::masked(text); shown != text)
       std::ofstream(entry.path(), std::ios::binary) << shown;
   }
 }
@@ -57,7 +57,7 @@ void LogTail::follow(TrueTime now) {
       if (reader_) reader_(name, line);
       if (std::exchange(copied, copied + line.size() + 1) >= kCopiedBytesMax) continue;
       if (copied >= kCopiedBytesMax) line = "(further lines are only in " + name + ".log)";
-      lines << now.ns << '\t' << name << '\t' << real::masked(line) << '\n';
+      lines << now.ns << '\t' << name << '\t' << inputs::masked(line) << '\n';
     }
   }
 }

@@ -35,7 +35,7 @@ bool ends_within(int process, int milliseconds) {
 [[noreturn]] void hold_until_end_of(int harness) {
   ::signal(SIGCHLD, SIG_IGN);  // the kernel then removes the orphans that end
   ::dup2(harness, 0);
-  real::close_from(1);
+  descriptors::close_from(1);
   while (!ends_within(0, -1)) {
   }
   ::_exit(0);

@@ -194,9 +194,10 @@ void CommandCluster::give_up(std::string reason) {
 
 void CommandCluster::add_to(RunResult& result) const {
   const sim::OutsideScope outside;
-  real::Inputs all = host_ && host_->hosts() != nullptr ? host_->hosts()->inputs() : real::Inputs();
+  inputs::Inputs all =
+      host_ && host_->hosts() != nullptr ? host_->hosts()->inputs() : inputs::Inputs();
   all.insert(command_->inputs().begin(), command_->inputs().end());
-  result.inputs = real::named_from(scenario().program->folder, all);
+  result.inputs = inputs::named_from(scenario().program->folder, all);
   result.has_all_inputs = true;
   if (host_ && host_->hosts() != nullptr) result.logs = host_->hosts()->outputs();
 }
@@ -276,7 +277,7 @@ crash::Finding CommandCluster::explain() const {
 
 std::map<std::string, std::string> CommandCluster::further_files() const {
   std::map<std::string, std::string> files = {{"nodes/n1.log", last_ ? last_->log : host_->log()}};
-  if (crashed_) files["printed.txt"] = real::masked(printed_);
+  if (crashed_) files["printed.txt"] = inputs::masked(printed_);
   if (!crash_json_.empty()) files[crash::kCrashFile] = crash_json_;
   if (last_) last_->remarks.add_file(files);
   return files;

@@ -57,7 +57,7 @@ CommandHost::CommandHost(sim::Simulation& simulation, hosts::Options options, bo
   };
   options.on_record = [this, next = options.on_record](NodeId host, std::string_view line) {
     if (outcome_.objection.empty() && assertions::may_be_failure(line))
-      outcome_.objection = real::masked_quotes(assertions::describe_failure(line));
+      outcome_.objection = inputs::masked_quotes(assertions::describe_failure(line));
     if (next) next(host, line);
   };
   options.planned_failure = [this](NodeId) { return errand_.failure; };
@@ -113,7 +113,7 @@ void CommandHost::begin(Errand errand, std::function<void(Outcome)> on_end) {
                     errand_.limit.ns / seconds(1).ns)});
   });
   if (!hosts_) {
-    const programs::MachineNeed& machine = hosts::probe_hosts();
+    const supervisor::MachineNeed& machine = hosts::probe_hosts();
     return finish(
         programs::Stopped{"cannot-start", machine.is_met ? hosts_.error().detail : machine.remedy});
   }
@@ -134,7 +134,7 @@ void CommandHost::take_output(World& world, std::string_view bytes, bool is_stdo
   std::string& log = outcome_.log;
   if (log.size() > 2 * kLogBytesMax) log.erase(0, log.size() - kLogBytesMax);
   const std::string lines = log_mask_.append(bytes, log);
-  if (!lines.empty()) log_text(world, real::masked(lines.substr(0, lines.size() - 1)));
+  if (!lines.empty()) log_text(world, inputs::masked(lines.substr(0, lines.size() - 1)));
 }
 
 void CommandHost::finish(std::optional<programs::Stopped> stopped) {
@@ -163,7 +163,7 @@ void CommandHost::finish(std::optional<programs::Stopped> stopped) {
 }
 
 Outcome run_errand(sim::Options simulated, hosts::Options options, Errand errand,
-                   real::Inputs* inputs) {
+                   inputs::Inputs* inputs) {
   sim::Simulation simulation(std::move(simulated));
   options.names_callers = errand.names_callers;
   CommandHost host(simulation, std::move(options), errand.before_call != nullptr);

@@ -86,13 +86,13 @@ class CommandHost {
   Errand errand_;
   std::function<void(Outcome)> on_end_;  // null once the errand ends
   Outcome outcome_;
-  real::LogMask log_mask_;
+  inputs::LogMask log_mask_;
   sim::EventHandle limit_;
   std::unique_ptr<hosts::Process> process_;
 };
 
 // Runs it in a simulation of its own, and adds the machine's files that it has used to `inputs`.
 Outcome run_errand(sim::Options simulated, hosts::Options options, Errand errand,
-                   real::Inputs* inputs = nullptr);
+                   inputs::Inputs* inputs = nullptr);
 
 }  // namespace plumbline::commands

@@ -73,7 +73,7 @@ class Commands {
         const Entry& entry = of(scenario);
         has_failed_run = entry.command->failed_errand().has_value();
         programs::Trial trial{has_failed_run && is_preflight(scenario) ? Status() : entry.works,
-                              real::named_from(candidate.folder, entry.command->inputs())};
+                              inputs::named_from(candidate.folder, entry.command->inputs())};
         if (!programs::add_named_variables(candidate, trial.inputs)) return trial;
       }
     };

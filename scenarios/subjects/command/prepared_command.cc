@@ -68,11 +68,11 @@ PreparedCommand::PreparedCommand(const scenarios::Scenario& scenario)
   hosts_ = {.servers = 1,
             .folder = program.shown_as.empty() ? program.folder : program.shown_as,
             .environment = servers::variables_of_runtimes(program),
-            .view = real::view_of(program.folder, program.shown_as),
+            .view = inputs::view_of(program.folder, program.shown_as),
             .runs_to_an_end = true,
             .secrets = programs::secrets_of(program)};
   for (const std::string& one : hosts_.environment) {
-    if (real::name_of_variable(one) != "HOST_FOLDERS") continue;
+    if (inputs::name_of_variable(one) != "HOST_FOLDERS") continue;
     std::istringstream words(one.substr(one.find('=') + 1));
     for (std::string word; words >> word;) hosts_.host_folders.push_back(word);
   }
@@ -90,7 +90,7 @@ sim::Options PreparedCommand::options_for(const std::string& errand) const {
   return options;
 }
 
-Outcome PreparedCommand::run(Errand errand, real::Inputs* inputs) const {
+Outcome PreparedCommand::run(Errand errand, inputs::Inputs* inputs) const {
   const sim::Options options = options_for(errand.name);
   return run_errand(options, hosts_, std::move(errand), inputs);
 }
@@ -135,7 +135,7 @@ Status PreparedCommand::run_setup() {
 }
 
 Outcome PreparedCommand::record(Errand errand, crash::CallLog& log,
-                                std::optional<std::uint64_t> acks, real::Inputs* inputs) const {
+                                std::optional<std::uint64_t> acks, inputs::Inputs* inputs) const {
   errand.names_callers = log.wants_callers();
   errand.before_call = [&](const sim::FileCall& call, const sim::Simulation& simulation,
                            std::uint64_t printed) {

@@ -27,7 +27,7 @@ class PreparedCommand {
   Status run_preflight();
   // The errand at which that has failed, if any.
   const std::optional<Errand>& failed_errand() const { return failed_; }
-  const real::Inputs& inputs() const { return inputs_; }
+  const inputs::Inputs& inputs() const { return inputs_; }
   // What the preflight has found about the weakness of the check.
   const std::vector<std::string>& cautions() const { return cautions_; }
   const std::vector<scenarios::Gap>& gaps() const { return gaps_; }
@@ -40,7 +40,7 @@ class PreparedCommand {
   Errand check(const sim::DiskState& disk, std::string printed) const;
   // With what the work had printed at this point of its own log, or of a recovery's.
   Errand check(const sim::DiskState& disk, const crash::CallLog& log, std::size_t point) const;
-  Outcome run(Errand errand, real::Inputs* inputs = nullptr) const;
+  Outcome run(Errand errand, inputs::Inputs* inputs = nullptr) const;
   const std::shared_ptr<crash::CallLog>& calls_of_work() const { return log_; }
   // Null if there is no such case, or if its check fails.
   std::shared_ptr<crash::CallLog> calls_of_recovery(const scenarios::CrashPoint& point);
@@ -57,12 +57,12 @@ class PreparedCommand {
   Status try_check(std::size_t point, const char* advice);
   // `acks` are the same at all points; without them, they are the bytes that it has printed.
   Outcome record(Errand errand, crash::CallLog& log, std::optional<std::uint64_t> acks,
-                 real::Inputs* inputs) const;
+                 inputs::Inputs* inputs) const;
 
   const scenarios::Scenario scenario_;
   const scenarios::ServerSpec& spec_;
   hosts::Options hosts_;
-  real::Inputs inputs_;
+  inputs::Inputs inputs_;
   std::vector<std::string> cautions_;
   std::vector<scenarios::Gap> gaps_;
   std::optional<Errand> failed_;

@@ -44,8 +44,8 @@ std::vector<FailedTest> find_failed_tests(const Outcome& outcome, const sim::Dis
 
 std::vector<std::string> with_variables_for_reports(const std::vector<std::string>& given) {
   const std::string folder = harness::host_tmpdir(kHostNode) + "/test-reports";
-  return real::overridden(real::overridden({"PYTHONFAULTHANDLER=1"}, given),
-                          test_results::variables_for_reports(folder, given));
+  return inputs::overridden(inputs::overridden({"PYTHONFAULTHANDLER=1"}, given),
+                            test_results::variables_for_reports(folder, given));
 }
 
 void judge_failed_tests(const Outcome& outcome, const sim::DiskState& before,

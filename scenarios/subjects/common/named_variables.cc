@@ -17,7 +17,7 @@ constexpr std::uintmax_t kSearchedBytesMax = 64 << 20;
 
 // Runtimes name these in each program, and the supervisor needs them as they are.
 bool is_kept_from_node(const std::string& name) {
-  return real::is_of_session(name) || real::locates_runtime(name) || name.starts_with("LD_") ||
+  return inputs::is_of_session(name) || inputs::locates_runtime(name) || name.starts_with("LD_") ||
          name.starts_with("PLUMBLINE_") || name == "GOMAXPROCS" || name == "JAVA_TOOL_OPTIONS";
 }
 
@@ -26,13 +26,13 @@ void move_named(const std::filesystem::path& file, std::vector<std::string>& fro
                 std::vector<std::string>& to) {
   std::error_code error;
   if (from.empty() || file_size(file, error) > kSearchedBytesMax) return;
-  std::string text = real::bytes_of_file(file);
+  std::string text = inputs::bytes_of_file(file);
   // A program in WebAssembly, for example, begins with a zero and is searched as it is.
   if (Result<std::string> decoded = decode_typed_text(text)) text = std::move(*decoded);
   const bool is_compiled = text.find('\0') != std::string::npos;
-  const std::set<std::string> words = real::words_in(is_compiled ? "" : text, "_");
+  const std::set<std::string> words = inputs::words_in(is_compiled ? "" : text, "_");
   std::erase_if(from, [&](const std::string& variable) {
-    const std::string name = real::name_of_variable(variable);
+    const std::string name = inputs::name_of_variable(variable);
     const bool is_named = is_compiled ? text.find(name) != std::string::npos : words.contains(name);
     if (is_named) to.push_back(variable);
     return is_named;
@@ -44,30 +44,30 @@ bool is_in_command(const scenarios::ProgramSpec& program, const std::string& pat
   std::vector<std::string> lines = program.command;
   lines.insert(lines.end(), {program.on_hosts().setup, program.on_hosts().check});
   return std::ranges::any_of(lines, [&](const std::string& line) {
-    return line == path || real::words_in(line, "_-+./").contains(path);
+    return line == path || inputs::words_in(line, "_-+./").contains(path);
   });
 }
 
 // A replay has the recorded variables. Files of 0.6.0 do not name their secrets, so it also takes
 // each secret that the file lacks.
 void add_variables(scenarios::ProgramSpec& program, std::vector<std::string> named,
-                   const real::OwnFiles& own) {
+                   const inputs::OwnFiles& own) {
   std::erase_if(named,
                 [&](const auto& one) { return std::ranges::count(program.variables, one) > 0; });
-  std::vector<std::string> recorded = real::as_recorded(named, own);
-  if (!program.follows_shell) std::erase_if(recorded, std::not_fn(real::is_placeholder));
-  program.variables = program.follows_shell ? real::overridden(program.variables, recorded)
-                                            : real::overridden(recorded, program.variables);
+  std::vector<std::string> recorded = inputs::as_recorded(named, own);
+  if (!program.follows_shell) std::erase_if(recorded, std::not_fn(inputs::is_placeholder));
+  program.variables = program.follows_shell ? inputs::overridden(program.variables, recorded)
+                                            : inputs::overridden(recorded, program.variables);
 }
 
 std::vector<std::string> variables_to_pass() {
-  std::vector<std::string> others = real::variables_of_shell();
+  std::vector<std::string> others = inputs::variables_of_shell();
   std::erase_if(others,
-                [](const auto& one) { return is_kept_from_node(real::name_of_variable(one)); });
+                [](const auto& one) { return is_kept_from_node(inputs::name_of_variable(one)); });
   return others;
 }
 
-real::OwnFiles files_of_commands(const scenarios::ProgramSpec& program) {
+inputs::OwnFiles files_of_commands(const scenarios::ProgramSpec& program) {
   std::string lines;
   for (const std::string& word : program.command) lines += word + " ";
   if (program.server) lines += program.server->setup + " " + program.server->check;
@@ -76,19 +76,19 @@ real::OwnFiles files_of_commands(const scenarios::ProgramSpec& program) {
 
 }  // namespace
 
-bool add_named_variables(scenarios::ProgramSpec& program, const real::Inputs& inputs) {
+bool add_named_variables(scenarios::ProgramSpec& program, const inputs::Inputs& inputs) {
   std::vector<std::string> others = variables_to_pass();
-  real::OwnFiles own = files_of_commands(program);
+  inputs::OwnFiles own = files_of_commands(program);
   std::vector<std::string> named;
   for (const auto& [name, hash] : inputs) {
     const bool is_own = !name.starts_with('/') || is_in_command(program, name);
-    if (!is_own || !real::is_file(name, hash)) continue;
+    if (!is_own || !inputs::is_file(name, hash)) continue;
     own.files.push_back(std::filesystem::path(program.folder) / name);
     move_named(own.files.back(), others, named);
   }
   const scenarios::ProgramSpec before = program;
   // The files may also show that the value of an earlier variable is harmless.
-  for (const std::string& one : real::with_values_of_shell(program.variables)) {
+  for (const std::string& one : inputs::with_values_of_shell(program.variables)) {
     if (std::ranges::count(others, one) > 0) named.push_back(one);
   }
   add_variables(program, named, own);
@@ -96,10 +96,10 @@ bool add_named_variables(scenarios::ProgramSpec& program, const real::Inputs& in
 }
 
 void add_variables_named_in(scenarios::ProgramSpec& program, const std::string& line) {
-  const std::set<std::string> words = real::words_in(line, "_");
+  const std::set<std::string> words = inputs::words_in(line, "_");
   std::vector<std::string> named = variables_to_pass();
   std::erase_if(named,
-                [&](const auto& one) { return !words.contains(real::name_of_variable(one)); });
+                [&](const auto& one) { return !words.contains(inputs::name_of_variable(one)); });
   add_variables(program, named, files_of_commands(program));
 }
 

@@ -27,41 +27,41 @@ struct Tried {
   Trial trial;
 
   bool reads_same_files(const Tried& other) const {
-    return trial.works && real::fingerprint_of_files(trial.inputs) ==
-                              real::fingerprint_of_files(other.trial.inputs);
+    return trial.works && inputs::fingerprint_of_files(trial.inputs) ==
+                              inputs::fingerprint_of_files(other.trial.inputs);
   }
 };
 
 bool is_of_runtime(const std::string& variable) {
-  return real::locates_runtime(real::name_of_variable(variable));
+  return inputs::locates_runtime(inputs::name_of_variable(variable));
 }
 
 // The shell's variables of runtimes, as a file may have them.
 std::vector<std::string> runtimes_of_shell() {
-  std::vector<std::string> variables = real::variables_of_shell();
+  std::vector<std::string> variables = inputs::variables_of_shell();
   std::erase_if(variables, std::not_fn(is_of_runtime));
-  return real::as_recorded(std::move(variables), {});
+  return inputs::as_recorded(std::move(variables), {});
 }
 
 std::vector<std::string> placeholders_of(const ProgramSpec& program) {
   std::vector<std::string> all = program.variables;
-  if (program.server) all = real::overridden(all, program.server->variables);
-  std::erase_if(all, std::not_fn(real::is_placeholder));
+  if (program.server) all = inputs::overridden(all, program.server->variables);
+  std::erase_if(all, std::not_fn(inputs::is_placeholder));
   return all;
 }
 
 ProgramSpec with_runtimes_of_shell(ProgramSpec program, bool has_record) {
   if (has_record) std::erase_if(program.variables, is_of_runtime);
-  program.variables = real::overridden(runtimes_of_shell(), program.variables);
+  program.variables = inputs::overridden(runtimes_of_shell(), program.variables);
   return program;
 }
 
 // By these files, another checkout is recognised. Those that the command names come first.
-std::vector<std::string> files_in_folder(const ProgramSpec& program, const real::Inputs& inputs) {
+std::vector<std::string> files_in_folder(const ProgramSpec& program, const inputs::Inputs& inputs) {
   std::vector<std::string> files;
   for (const auto& [name, hash] : inputs) {
-    if (!name.starts_with('/') && real::is_file(name, hash) &&
-        for_terminal(real::masked(name)) == name)
+    if (!name.starts_with('/') && inputs::is_file(name, hash) &&
+        for_terminal(inputs::masked(name)) == name)
       files.push_back(std::filesystem::path(name).lexically_normal());
   }
   std::ranges::sort(files);
@@ -79,14 +79,14 @@ Status adopt(Tried best, ProgramSpec& program) {
   if (!best.trial.works) return best.trial.works;
   program = std::move(best.program);
   program.files = files_in_folder(program, best.trial.inputs);
-  program.fingerprint = real::fingerprint_of_files(best.trial.inputs);
+  program.fingerprint = inputs::fingerprint_of_files(best.trial.inputs);
   program.start_inputs = std::move(best.trial.inputs);
   return {};
 }
 
 std::string unmet_needs(bool are_for_other_machines) {
   std::string text;
-  for (const MachineNeed& need : probe_machine()) {
+  for (const supervisor::MachineNeed& need : supervisor::probe_machine()) {
     if (need.is_met || need.is_for_other_machines != are_for_other_machines) continue;
     text += (text.empty() ? "this machine lacks " : ". It also lacks ") + need.name + "; " +
             need.remedy;
@@ -99,8 +99,8 @@ std::string unmet_needs(bool are_for_other_machines) {
 Status check_secrets(const ProgramSpec& program, std::string_view origin) {
   std::string missing;
   for (const std::string& one : placeholders_of(program)) {
-    if (!is_of_runtime(one) && real::with_values_of_shell({one}).empty())
-      missing += (missing.empty() ? "" : ", ") + for_terminal(real::name_of_variable(one));
+    if (!is_of_runtime(one) && inputs::with_values_of_shell({one}).empty())
+      missing += (missing.empty() ? "" : ", ") + for_terminal(inputs::name_of_variable(one));
   }
   if (missing.empty()) return {};
   return Error{Errc::kInvalid,
@@ -108,9 +108,9 @@ Status check_secrets(const ProgramSpec& program, std::string_view origin) {
                    "; values that may be secret are not saved, so export each of these variables"};
 }
 
-real::Secrets secrets_of(const ProgramSpec& program) {
-  std::vector<std::string> secrets = real::with_values_of_shell(placeholders_of(program));
-  return real::Secrets(real::secrets_among(std::move(secrets), {}));
+inputs::Secrets secrets_of(const ProgramSpec& program) {
+  std::vector<std::string> secrets = inputs::with_values_of_shell(placeholders_of(program));
+  return inputs::Secrets(inputs::secrets_among(std::move(secrets), {}));
 }
 
 Status settle_program(scenarios::Scenario& scenario, std::string_view origin,
@@ -126,7 +126,8 @@ Status settle_program(scenarios::Scenario& scenario, std::string_view origin,
   if (Status complete = check_secrets(program, origin); !complete) return complete;
   // The secrets of runtimes, such as the login at a server of packages, belong to the machine.
   for (const std::string& one : runtimes_of_shell()) {
-    if (real::is_placeholder(one)) program.variables = real::overridden({one}, program.variables);
+    if (inputs::is_placeholder(one))
+      program.variables = inputs::overridden({one}, program.variables);
   }
   const std::string folder = scenarios::choose_folder(program, origin);
   const ProgramSpec here = scenarios::in_folder(program, folder);
@@ -156,14 +157,15 @@ Status settle_program(scenarios::Scenario& scenario, std::string_view origin,
 }
 
 std::vector<std::string> environment_of(const ProgramSpec& program) {
-  return real::overridden(fixed_variables(), real::with_values_of_shell(program.variables));
+  return inputs::overridden(supervisor::fixed_variables(),
+                            inputs::with_values_of_shell(program.variables));
 }
 
-real::Inputs settings_of(const scenarios::Scenario& scenario) {
+inputs::Inputs settings_of(const scenarios::Scenario& scenario) {
   const ProgramSpec& program = *scenario.program;
-  real::Inputs inputs = facts_of_machine();
+  inputs::Inputs inputs = supervisor::facts_of_machine();
   if (scenario.subject().has_images) return inputs;
-  real::add_variables(environment_of(program), secrets_of(program), inputs);
+  inputs::add_variables(environment_of(program), secrets_of(program), inputs);
   for (std::uint64_t& hash = inputs["the command"]; const std::string& word : program.command)
     hash = hash_bytes(word, hash);
   inputs["the working directory"] =

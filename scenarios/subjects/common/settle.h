@@ -15,8 +15,8 @@ namespace plumbline::programs {
 // A short run of a program before its seeds.
 struct Trial {
   Status works;
-  real::Inputs inputs = {};  // also if it has failed
-  bool has_run = false;      // of a Maelstrom node: it has started, so a run can repeat its failure
+  inputs::Inputs inputs = {};  // also if it has failed
+  bool has_run = false;  // of a Maelstrom node: it has started, so a run can repeat its failure
 };
 // It may add variables to the program.
 using TryProgram = std::function<Trial(scenarios::ProgramSpec&)>;
@@ -30,12 +30,12 @@ Status settle_program(scenarios::Scenario& scenario, std::string_view origin,
 // A file has NAME=${NAME} for each secret of its program, and the shell has the value. Without one,
 // the run would test something else. Errors: kInvalid, which names those that the shell lacks.
 Status check_secrets(const scenarios::ProgramSpec& program, std::string_view origin);
-real::Secrets secrets_of(const scenarios::ProgramSpec& program);
+inputs::Secrets secrets_of(const scenarios::ProgramSpec& program);
 
 // All variables of a settled program, sorted, with the values of its secrets.
 std::vector<std::string> environment_of(const scenarios::ProgramSpec& program);
 // The inputs that are no paths: its command, its variables, and the facts of the machine.
-real::Inputs settings_of(const scenarios::Scenario& scenario);
+inputs::Inputs settings_of(const scenarios::Scenario& scenario);
 
 // A sentence about what this machine lacks to supervise the program, with the remedy; or empty.
 std::string lacks_of_machine(const scenarios::ProgramSpec& program);

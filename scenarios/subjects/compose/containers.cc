@@ -14,7 +14,7 @@ namespace plumbline::compose {
 namespace {
 
 namespace fs = std::filesystem;
-using programs::supervisor::HostMount;
+using supervisor::HostMount;
 
 constexpr const char* kPathOfDocker =
     "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -82,23 +82,23 @@ Status complete_container(Entry& entry, const images::Image& image) {
   container.stop_signal = *signal_named(stop_signal);
   Words inherited = image.environment;
   std::erase_if(inherited, [&](const std::string& one) {
-    return std::ranges::count(entry.unset_variables, real::name_of_variable(one)) > 0;
+    return std::ranges::count(entry.unset_variables, inputs::name_of_variable(one)) > 0;
   });
-  entry.service.environment = real::overridden(
-      real::overridden({kPathOfDocker, "HOSTNAME=" + entry.layout.names.front()}, inherited),
+  entry.service.environment = inputs::overridden(
+      inputs::overridden({kPathOfDocker, "HOSTNAME=" + entry.layout.names.front()}, inherited),
       entry.service.environment);
   return complete_health_check(entry, image.health_check);
 }
 
 // Docker creates the folder of a bind mount if it is missing. An empty one is a volume then.
-void locate_source(HostMount& mount, const std::string& folder, const real::FolderView& view) {
+void locate_source(HostMount& mount, const std::string& folder, const inputs::FolderView& view) {
   if (mount.kind != HostMount::Kind::kOfMachine) return;
   const fs::path source = (fs::path(folder) / mount.source).lexically_normal();
   std::error_code error;
   const bool is_empty = !fs::exists(source, error) ||
                         (fs::is_directory(source, error) && fs::is_empty(source, error));
   if (is_empty && !mount.is_read_only) mount.kind = HostMount::Kind::kShared;
-  mount.source = real::FolderView{view.shown, view.real}.real_path(source);
+  mount.source = inputs::FolderView{view.shown, view.real}.real_path(source);
 }
 
 // Only a volume of one service can be on a simulated disk.
@@ -135,7 +135,7 @@ Status check_needs(const Entry& entry, const std::vector<Entry>& entries) {
 }  // namespace
 
 Status complete_entries(std::vector<Entry>& entries, const std::string& folder,
-                        const real::FolderView& view) {
+                        const inputs::FolderView& view) {
   for (Entry& entry : entries) {
     const Result<images::Image> image = images::open_image(entry.service.image, folder);
     if (!image) return refusal(entry, "image", image.error().detail);

@@ -16,7 +16,7 @@ namespace {
 
 using harness::Container;
 using Json = nlohmann::json;
-using programs::supervisor::HostMount;
+using supervisor::HostMount;
 using Until = Container::Need::Until;
 
 constexpr std::size_t kProblemsShownMax = 20;

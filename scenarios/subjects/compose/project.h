@@ -18,7 +18,7 @@ using Words = std::vector<std::string>;
 struct Entry {
   harness::Service service;  // with a container, whose folder may be empty
   // The source of a mount of the machine may be relative. Each named volume is a shared one.
-  programs::supervisor::HostLayout layout = {};
+  supervisor::HostLayout layout = {};
   std::optional<Words> entrypoint = {};
   std::optional<Words> command = {};
   Words unset_variables = {};

@@ -38,7 +38,7 @@ void Caller::receive(NodeId from, BytesView line) {
 
 void Caller::reject_answer(const std::string& advice) {
   const std::string text = "gave a wrong answer to " + type_ + " (" + excerpt_of(text_of(answer_)) +
-                           "); " + real::masked_quotes(advice);
+                           "); " + inputs::masked_quotes(advice);
   cluster_.fail(world_, failure_of(cluster_.simulation().name(answerer_), {"protocol", text}, ""));
 }
 

@@ -53,22 +53,22 @@ constexpr std::size_t kStepMessagesMax = 20'000;
     // This path stays writable whatever the node mounts, and also serves its children.
     const std::string folder =
         "/proc/" + std::to_string(::getpid()) + "/fd/" + std::to_string(kDescriptorOfRecords);
-    variables = real::overridden(variables, real::variables_for_records(folder));
+    variables = inputs::overridden(variables, records::variables_for_records(folder));
   } else {
     words.insert(words.begin(), {"/proc/self/exe", std::string(kSuperviseCommand)});
-    for (std::string& one : variables) one.insert(0, kNodeVariablePrefix);
-    for (const std::string& own : real::variables_of_shell()) {
-      if (!own.starts_with(kNodeVariablePrefix)) variables.push_back(own);
+    for (std::string& one : variables) one.insert(0, supervisor::kNodeVariablePrefix);
+    for (const std::string& own : inputs::variables_of_shell()) {
+      if (!own.starts_with(supervisor::kNodeVariablePrefix)) variables.push_back(own);
     }
   }
-  std::vector<char*> environment = real::pointers_to(variables);
+  std::vector<char*> environment = descriptors::pointers_to(variables);
   environ = environment.data();  // for its PATH
-  const real::FolderView view = real::view_of(program.folder, program.shown_as);
+  const inputs::FolderView view = inputs::view_of(program.folder, program.shown_as);
   const std::string& folder = view.moves() ? program.shown_as : program.folder;
   // The supervisor refuses the changes of the other nodes.
-  if ((!view.moves() || real::enter_view(view)) &&
-      (!program.lockstep || real::make_files_read_only(records)) && ::chdir(folder.c_str()) == 0)
-    ::execvp(words[0].c_str(), real::pointers_to(words).data());
+  if ((!view.moves() || inputs::enter_view(view)) &&
+      (!program.lockstep || inputs::make_files_read_only(records)) && ::chdir(folder.c_str()) == 0)
+    ::execvp(words[0].c_str(), descriptors::pointers_to(words).data());
   const std::string reason = std::strerror(errno);
   const Json stopped = {{"stopped", "cannot-start"}, {"text", words[0] + ": " + reason}};
   ::dprintf(STDOUT_FILENO, "%s\n", text_of(stopped).c_str());
@@ -124,10 +124,10 @@ class StepTimer {
 
 Child::Child(const scenarios::ProgramSpec& program) : is_supervised_(!program.lockstep) {
   const sim::OutsideScope outside;
-  real::use_secrets(secrets_of(program));
+  inputs::use_secrets(secrets_of(program));
   const pid_t parent = ::getpid();
   if (program.lockstep) {
-    auto folder = real::RecordFolder::create();
+    auto folder = records::RecordFolder::create();
     if (!folder) {
       failed_start_ = {"cannot-start", folder.error().detail};
       return;
@@ -144,7 +144,7 @@ Child::Child(const scenarios::ProgramSpec& program) : is_supervised_(!program.lo
     ::dup2(input_[0], STDIN_FILENO);
     ::dup2(output_[1], STDOUT_FILENO);
     ::dup2(log_[1], STDERR_FILENO);
-    real::close_from(3);
+    descriptors::close_from(3);
     if (records_)
       ::dup2(::open(records_->path().c_str(), O_PATH | O_CLOEXEC), kDescriptorOfRecords);
     execute(program, records_ ? records_->path() : "");
@@ -182,24 +182,24 @@ Step Child::step(std::string_view line) {
   is_between_steps_ = !step.stopped && output_[0] >= 0;
   read_pipe(log_[0], step.log);
   if (records_) step.records = records_->take_new();
-  if (!real::secrets_in_use().empty()) mask_step(step);
+  if (!inputs::secrets_in_use().empty()) mask_step(step);
   return step;
 }
 
 // The messages stay as they are, because other programs read them.
 void Child::mask_step(Step& step) {
-  std::string log = real::take_whole_lines(unfinished_log_, std::exchange(step.log, {}));
+  std::string log = inputs::take_whole_lines(unfinished_log_, std::exchange(step.log, {}));
   if (step.stopped) log += std::exchange(unfinished_log_, {});
   for (std::string_view rest = log; !rest.empty();) {
     const std::string_view line = rest.substr(0, std::min(rest.find('\n'), rest.size() - 1) + 1);
     rest.remove_prefix(line.size());
-    step.log +=
-        line.starts_with(supervisor::kNotePrefix) ? real::masked_quotes(line) : real::masked(line);
+    step.log += line.starts_with(supervisor::kNotePrefix) ? inputs::masked_quotes(line)
+                                                          : inputs::masked(line);
   }
-  step.done.calls = real::masked_quotes(step.done.calls);
+  step.done.calls = inputs::masked_quotes(step.done.calls);
   if (!step.stopped) return;
-  step.stopped->text = real::masked_quotes(step.stopped->text);
-  step.stopped->calls = real::masked_quotes(step.stopped->calls);
+  step.stopped->text = inputs::masked_quotes(step.stopped->text);
+  step.stopped->calls = inputs::masked_quotes(step.stopped->calls);
   step.stopped->stacks = supervisor::masked_stacks(std::move(step.stopped->stacks));
 }
 

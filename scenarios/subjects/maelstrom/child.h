@@ -15,7 +15,7 @@
 
 namespace plumbline::programs {
 
-// With this first argument, main() must pass the others to supervise().
+// With this first argument, main() must pass the others to supervisor::supervise().
 inline constexpr std::string_view kSuperviseCommand = "supervise-node";
 
 // Whether the first line asks the supervisor to let work take time.
@@ -72,8 +72,8 @@ class Child {
   int output_[2] = {-1, -1};
   int log_[2] = {-1, -1};
   std::string unread_;
-  std::unique_ptr<real::RecordFolder> records_;  // null if the supervisor takes them
-  std::string unfinished_log_;                   // only of a program with secrets
+  std::unique_ptr<records::RecordFolder> records_;  // null if the supervisor takes them
+  std::string unfinished_log_;                      // only of a program with secrets
 };
 
 }  // namespace plumbline::programs

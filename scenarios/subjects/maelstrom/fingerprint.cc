@@ -5,15 +5,16 @@
 
 namespace plumbline::programs {
 
-real::Inputs inputs_at(const scenarios::ProgramSpec& program, const std::set<std::string>& paths) {
+inputs::Inputs inputs_at(const scenarios::ProgramSpec& program,
+                         const std::set<std::string>& paths) {
   const sim::OutsideScope outside;
-  const real::FolderView view = real::view_of(program.folder, program.shown_as);
-  real::Inputs inputs;
+  const inputs::FolderView view = inputs::view_of(program.folder, program.shown_as);
+  inputs::Inputs inputs;
   for (const std::string& shown : paths) {
     const std::string path = view.real_path(shown);
-    inputs[path] = real::hash_input(path);
+    inputs[path] = inputs::hash_input(path);
   }
-  return real::named_from(program.folder, inputs);
+  return inputs::named_from(program.folder, inputs);
 }
 
 }  // namespace plumbline::programs

@@ -8,7 +8,7 @@
 
 namespace plumbline::programs {
 
-// What is now at these paths, which the program has used, under the names of real::Inputs.
-real::Inputs inputs_at(const scenarios::ProgramSpec& program, const std::set<std::string>& paths);
+// What is now at these paths, which the program has used, under the names of inputs::Inputs.
+inputs::Inputs inputs_at(const scenarios::ProgramSpec& program, const std::set<std::string>& paths);
 
 }  // namespace plumbline::programs

@@ -183,11 +183,11 @@ std::string text_of(const Json& value) {
 }
 
 std::string excerpt_of(std::string_view text) {
-  return reports::plain(reports::shortened(real::masked(text), 160));
+  return reports::plain(reports::shortened(inputs::masked(text), 160));
 }
 
 std::string label_of(std::string_view name) {
-  std::string label = real::masked(name).substr(0, 60);
+  std::string label = inputs::masked(name).substr(0, 60);
   std::ranges::replace_if(
       label, [](unsigned char c) { return std::isalnum(c) == 0 && c != '.' && c != '-'; }, '_');
   return label;

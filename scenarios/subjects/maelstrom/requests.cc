@@ -149,7 +149,7 @@ Operation read_error(const WorkloadInfo& workload, Operation call, const Json& b
     call.outcome = is_definite(code) ? Outcome::kFail : Outcome::kUnknown;
     const std::string text = excerpt_of(text_in(body, "text"));
     call.set_note("error " + std::to_string(code) +
-                  (text.empty() ? "" : ": " + real::masked(text)));
+                  (text.empty() ? "" : ": " + inputs::masked(text)));
   }
   return call;
 }

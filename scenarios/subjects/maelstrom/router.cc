@@ -34,7 +34,7 @@ std::string describe_body(const Json& body) {
   fields += ids;
   return fields.empty()
              ? ""
-             : "(" + reports::shortened(real::masked(fields.substr(2)), kShownBodyMax) + ")";
+             : "(" + reports::shortened(inputs::masked(fields.substr(2)), kShownBodyMax) + ")";
 }
 
 }  // namespace

@@ -58,12 +58,12 @@ Status await_first_message(Child& child, const scenarios::Scenario& scenario,
 
 Status check_machine(const scenarios::ProgramSpec& program) {
   if (program.lockstep) {
-    if (real::can_make_files_read_only()) return {};
+    if (inputs::can_make_files_read_only()) return {};
     return Error{Errc::kInvalid, std::string("this machine lacks a read-only view of the files, "
                                              "so one seed could change the next; ") +
-                                     kRemedyForReadOnly};
+                                     supervisor::kRemedyForReadOnly};
   }
-  for (const MachineNeed& need : probe_machine()) {
+  for (const supervisor::MachineNeed& need : supervisor::probe_machine()) {
     if (need.is_essential && !need.is_met) return Error{Errc::kInvalid, lacks_of_machine(program)};
   }
   note_lacks_of_machine(program);

@@ -27,7 +27,7 @@ std::string name_of_server(std::string_view given, const scenarios::ClientContex
     if ((host == server.address.host || host == name) && (!found || server.node == own))
       found = name;
   }
-  return found.value_or(real::masked(given));
+  return found.value_or(inputs::masked(given));
 }
 
 }  // namespace
@@ -171,7 +171,7 @@ checker::Operation ClientProcess::exchange(Yield& yield, const checker::Operatio
   Result<checker::Operation> answer = parse_answer(call, *line);
   if (answer) {
     answer->set_server(name_of_server(answer->server(), context_, node_));
-    answer->set_note(real::masked(answer->note().view()));
+    answer->set_note(inputs::masked(answer->note().view()));
   }
   // A server with damaged files may return anything.
   const bool may_be_garbage =
@@ -182,8 +182,8 @@ checker::Operation ClientProcess::exchange(Yield& yield, const checker::Operatio
   if (fits && !may_be_garbage) fits = check_types(*answer, context_.slot.spec.kind);
   if (fits) return *answer;
   blame("has answered " + std::string(call.name()) + " with " +
-        to_text(checker::Value(real::masked(*line))) + ": " +
-        real::masked_quotes(fits.error().detail));
+        to_text(checker::Value(inputs::masked(*line))) + ": " +
+        inputs::masked_quotes(fits.error().detail));
   return unanswered;
 }
 

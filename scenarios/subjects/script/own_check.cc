@@ -21,8 +21,8 @@ namespace plumbline::harness {
 namespace {
 
 // The check has the whole environment, also in a simulated run.
-real::Secrets secrets_of_check(const ServerFile& file) {
-  return real::secrets_in_use().with(real::secrets_of_shell(file.own_files()));
+inputs::Secrets secrets_of_check(const ServerFile& file) {
+  return inputs::secrets_in_use().with(inputs::secrets_of_shell(file.own_files()));
 }
 
 }  // namespace
@@ -43,8 +43,8 @@ std::vector<checker::Report> read_own_check(const checker::History& history,
                                             const ServerFile& file) {
   constexpr std::size_t kReportsMax = 8;
   std::vector<checker::Report> reports;
-  std::optional<real::Secrets> secrets;
-  const auto all = [&]() -> const real::Secrets& {
+  std::optional<inputs::Secrets> secrets;
+  const auto all = [&]() -> const inputs::Secrets& {
     if (!secrets) secrets = secrets_of_check(file);
     return *secrets;
   };
@@ -93,7 +93,7 @@ constexpr const char* kRuinedLine =
     "this history is ruined on purpose, to see that check() can fail\n";
 
 bool has_text(const std::filesystem::path& path) {
-  return real::bytes_of_file(path).find_first_not_of(" \t\r\n") != std::string::npos;
+  return inputs::bytes_of_file(path).find_first_not_of(" \t\r\n") != std::string::npos;
 }
 
 // Runs the check on a line that is no JSON, followed by `lines`. Its files are in `folder`/trial
@@ -153,7 +153,7 @@ Status try_own_check(const std::string& folder, const ServerFile& file, const Ru
   const CheckTrial trial(folder, "", run);
   if (!trial.end()) return trial.end().error();
   const bool has_begun =
-      real::bytes_of_file(trial.file("unread")) != kRuinedLine || trial.has_finding();
+      inputs::bytes_of_file(trial.file("unread")) != kRuinedLine || trial.has_finding();
   if (has_begun || (trial.end()->process.code == 0 && !has_text(trial.file("check.log"))))
     return {};
   return Error{Errc::kInvalid,
@@ -178,8 +178,8 @@ bool can_own_check_fail(const checker::History& history, const std::string& fold
   const CheckTrial trial(folder, lines, run);
   // A pipe hides the status of a program that rejects its input, but not its complaint.
   return trial.end() && (trial.end()->process.code != 0 || trial.has_finding() ||
-                         real::bytes_of_file(trial.file("check.log")) !=
-                             real::bytes_of_file(folder + "/check.log"));
+                         inputs::bytes_of_file(trial.file("check.log")) !=
+                             inputs::bytes_of_file(folder + "/check.log"));
 }
 
 }  // namespace plumbline::harness

@@ -57,7 +57,7 @@ Status add_calls(const std::string& text, std::deque<Generator::Call>& calls) {
     const Result<checker::Operation> call = parse_call(line);
     if (!call) {
       return Error{Errc::kInvalid, "has printed " +
-                                       for_terminal(real::masked(line).substr(0, 200)) + ": " +
+                                       for_terminal(inputs::masked(line).substr(0, 200)) + ": " +
                                        call.error().detail};
     }
     calls.push_back({call->function, call->key.str(),

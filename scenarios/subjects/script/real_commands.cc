@@ -77,7 +77,7 @@ class RealCommands final : public Commands {
     PLUMB_ASSERT((!host || place_) && (lines == Lines::kLogged || loop_ != nullptr));
     if (host) place_(*host, options);
     if (variables_)
-      options.environment = real::overridden(options.environment, variables_(options.output));
+      options.environment = inputs::overridden(options.environment, variables_(options.output));
     keepers_.remove_if([](const auto& keeper) { return has_result(keeper); });
     Result<std::unique_ptr<ClientPipes>> pipes = std::unique_ptr<ClientPipes>();
     if (lines == Lines::kExchanged) pipes = ClientPipes::open(*loop_, options);

@@ -187,7 +187,7 @@ void judge_log_line(const Declarations& declared, const std::string& name, const
                     scenarios::Recorder& recorder) {
   if (!declared.fail_on_log || !declared.fail_on_log->is_in(line)) return;
   recorder.object("log-pattern", name + ".log matches FAIL_ON_LOG: " +
-                                     for_terminal(real::masked(line).substr(0, 500)));
+                                     for_terminal(inputs::masked(line).substr(0, 500)));
 }
 
 void drop_final_reads(checker::History& history) {
@@ -320,7 +320,7 @@ std::string ScriptRun::describe_writes_elsewhere() const {
   std::set<NodeId> writers;
   for (std::size_t count = 0; const auto& [path, node] : writers_elsewhere_) {
     if (++count <= kNamedMax + 1)
-      add_to_list(paths, count > kNamedMax ? "..." : real::masked(path));
+      add_to_list(paths, count > kNamedMax ? "..." : inputs::masked(path));
     writers.insert(node);
   }
   std::string names;
@@ -421,12 +421,12 @@ std::optional<scenarios::Violation> ScriptRun::find_standstill() const {
 
 Result<OwnCheckEnd> ScriptRun::call_own_check(const RunToEnd& run, const std::string& commands,
                                               const std::string& folder) const {
-  const auto records = real::RecordFolder::create(folder);
+  const auto records = records::RecordFolder::create(folder);
   if (!records) return records.error();
   ChildOptions command = script_.check_command(world_.scenario.workloads.front(),
                                                world_.cluster.random().seed(), commands, folder);
   command.environment =
-      real::overridden(command.environment, real::variables_for_records((*records)->path()));
+      inputs::overridden(command.environment, records::variables_for_records((*records)->path()));
   const Result<ProcessEnd> end = run(command);
   if (!end) return end.error();
   return OwnCheckEnd{*end, (*records)->read_all()};

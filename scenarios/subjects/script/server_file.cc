@@ -87,7 +87,7 @@ Result<std::string> run_on_machine(const std::string& commands) {
   std::string folder = "/tmp/plumbline-XXXXXX";
   if (::mkdtemp(folder.data()) == nullptr) return system_failure("cannot create " + folder);
   const Status done = run_offline("TMPDIR=" + folder + "; exec >$TMPDIR/output; " + commands);
-  std::string output = real::bytes_of_file(folder + "/output");
+  std::string output = inputs::bytes_of_file(folder + "/output");
   std::error_code ignored;
   std::filesystem::remove_all(folder, ignored);
   if (!done) return done.error();
@@ -235,7 +235,7 @@ ServerFile ServerFile::of_containers(std::string path, std::vector<Service> serv
 
 void ServerFile::add_environment(NodeId node, const std::vector<std::string>& variables) {
   std::vector<std::string>& own = services_.at(node.value - 1).environment;
-  own = real::overridden(variables, own);
+  own = inputs::overridden(variables, own);
 }
 
 const Container* ServerFile::container_of(NodeId node) const {
@@ -287,7 +287,7 @@ std::optional<bool> ServerFile::can_make(scenarios::FaultKind kind) const {
   return kind == FaultKind::kRemoveMember && defines("add_member") && defines("remove_member");
 }
 
-real::OwnFiles ServerFile::own_files() const {
+inputs::OwnFiles ServerFile::own_files() const {
   return {.text = text_, .commands = text_, .folder = std::filesystem::path(path_).parent_path()};
 }
 
@@ -303,7 +303,7 @@ std::string ServerFile::given_variables() const {
       variables.push_back(name + "=" + value);
   }
   std::string text;
-  for (const std::string& one : real::as_recorded(variables, own_files()))
+  for (const std::string& one : inputs::as_recorded(variables, own_files()))
     text += (text.empty() ? "" : " ") + one;
   return text;
 }

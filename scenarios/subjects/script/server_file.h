@@ -75,7 +75,7 @@ class ServerFile {
   bool checks(const std::string& workload) const;
   const std::string& path() const { return path_; }
   const std::string& text() const { return text_; }
-  real::OwnFiles own_files() const;
+  inputs::OwnFiles own_files() const;
   // "A=1 B=2": the variables of the environment that the script names, without their secrets.
   std::string given_variables() const;
 

@@ -20,7 +20,7 @@
 #include "nodes/base/assert.h"
 #include "sim/linux/supervisor/call_table.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr std::size_t kShownBytesMax = 64;
@@ -279,4 +279,4 @@ std::string text_of_words(const std::vector<std::string>& words) {
   return fmt::format("[{}]", fmt::join(shown, ", "));
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -10,7 +10,7 @@
 //
 // Invariants: these functions only read from the thread, and an address that they cannot read is
 // shown as a number. Their text is printable ASCII of bounded size, without ids of the kernel.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 class CallText {
  public:
@@ -33,4 +33,4 @@ std::string name_of_signal(int signal);
 // `["sh", "-c", "exit"]`
 std::string text_of_words(const std::vector<std::string>& words);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -18,7 +18,7 @@
 #include "sim/linux/inputs/whole_file.h"
 #include "sim/linux/supervisor/host.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 namespace fs = std::filesystem;
@@ -28,7 +28,7 @@ constexpr int kSignalsWithCore[] = {SIGQUIT, SIGILL,  SIGTRAP, SIGABRT, SIGBUS,
 constexpr const char* kCopiesSuffix = ".files";
 
 std::string read_in_proc_of(pid_t thread, const char* name) {
-  return real::bytes_of_file(fmt::format("/proc/{}/{}", thread, name));
+  return inputs::bytes_of_file(fmt::format("/proc/{}/{}", thread, name));
 }
 
 std::string command_line_of(pid_t thread) {
@@ -193,4 +193,4 @@ void CoreDumper::write(CoreProcess process, const ProcessMemory& memory, pid_t t
   }
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

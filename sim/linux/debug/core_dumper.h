@@ -12,7 +12,7 @@
 #include "sim/linux/supervisor/descriptor.h"
 #include "sim/linux/threads/program.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Writes the core files of a CoreOrder. It only reads the programs, so it changes no run. A core
 // has the ids that the program knows, because a debugger also finds them in its memory.
@@ -48,4 +48,4 @@ class CoreDumper {
   std::vector<CoreFile> written_;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

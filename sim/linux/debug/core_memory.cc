@@ -7,7 +7,7 @@
 
 #include "sim/linux/threads/vdso.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // The stack of a goroutine or a fiber lies somewhere in a large heap.
@@ -102,4 +102,4 @@ std::uint64_t add_all_memory(const CoreProcess& process, const ProcessMemory& me
   return left_out;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -13,7 +13,7 @@
 #include "sim/linux/debug/stacks.h"
 #include "sim/linux/threads/program.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr std::size_t kFaultsKept = 4;  // a handler may crash too
@@ -121,4 +121,4 @@ std::optional<frames::Stacks> crash_of_child(const Program& program, const Threa
   return std::nullopt;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -13,7 +13,7 @@
 // may catch SIGSEGV, print something, and then abort or exit. Java and Go also take SIGSEGV in
 // their normal work, and return from the handler. So the cause is the first fault whose handler is
 // still on a stack, and otherwise the fatal signal.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 class Program;
 struct Thread;
@@ -42,4 +42,4 @@ frames::Stacks crash_of_command(const Program& program, std::uint64_t command, i
 std::optional<frames::Stacks> crash_of_child(const Program& program, const Thread& process,
                                              int status);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

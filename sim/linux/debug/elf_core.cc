@@ -9,7 +9,7 @@
 
 #include "sim/linux/threads/vdso.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // A longer gap begins a new segment, so that the file stays small where a copy fills its holes.
@@ -142,4 +142,4 @@ int ElfCore::finish() {
   return error_;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

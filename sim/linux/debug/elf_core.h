@@ -12,7 +12,7 @@
 
 #include "sim/linux/debug/memory_map.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 struct CoreThread {
   int id = 0;
@@ -57,4 +57,4 @@ class ElfCore {
   int error_ = 0;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -10,7 +10,7 @@
 
 #include "sim/linux/threads/vdso.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 Descriptor open_in_proc_of(pid_t thread, const char* name) {
@@ -77,4 +77,4 @@ std::string ProcessMemory::read_page(std::uint64_t address) const {
   return size <= 0 || page == zeros ? "" : page;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -8,7 +8,7 @@
 
 #include "sim/linux/supervisor/descriptor.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // An entry of /proc/PID/smaps.
 struct Mapping {
@@ -47,4 +47,4 @@ class ProcessMemory {
   Descriptor page_map_;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

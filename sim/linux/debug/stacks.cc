@@ -17,7 +17,7 @@
 #include "sim/linux/supervisor/host.h"
 #include "sim/linux/threads/program.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr std::size_t kExecutablesKept = 16;
@@ -231,4 +231,4 @@ frames::Stacks stacks_of_program(Program& program) {
   return stacks;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

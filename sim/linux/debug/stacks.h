@@ -9,7 +9,7 @@
 #include "sim/linux/debug/symbols/symbols.h"
 
 // The stacks of a program's threads.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 class Program;
 struct Thread;
@@ -32,4 +32,4 @@ frames::Stacks stacks_of_program(Program& program);
 // Whether each thread waits without a timeout, so that a signal can still make it print its stack.
 bool is_deadlocked(const Program& program);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

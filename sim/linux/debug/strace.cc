@@ -9,7 +9,7 @@
 #include "nodes/base/assert.h"
 #include "sim/linux/supervisor/call_table.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // A loop of calls that pass takes no simulated time, so one step can have any number of them.
@@ -102,4 +102,4 @@ std::string Strace::take_lines(bool has_stopped) {
   return std::exchange(lines_, {});
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -8,7 +8,7 @@
 #include "sim/linux/supervisor/tracee.h"
 #include "sim/linux/threads/scheduler.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Records the system calls of one program for `replay --strace`, as lines such as
 //   5000123 fsync(3</data/log>) = -1 EIO <0.001200>
@@ -58,4 +58,4 @@ class Strace {
   std::size_t dropped_ = 0;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

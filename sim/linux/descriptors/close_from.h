@@ -3,7 +3,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-namespace plumbline::real {
+namespace plumbline::descriptors {
 
 // Closes all file descriptors from `first` on. It allocates nothing, so it may run after fork().
 inline void close_from(int first) {
@@ -12,4 +12,4 @@ inline void close_from(int first) {
   for (int file = first, end = ::getdtablesize(); file < end; ++file) ::close(file);
 }
 
-}  // namespace plumbline::real
+}  // namespace plumbline::descriptors

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-namespace plumbline::real {
+namespace plumbline::descriptors {
 
 // Arguments or variables as exec and posix_spawn take them. REQUIRES: `words` outlives the result.
 inline std::vector<char*> pointers_to(const std::vector<std::string>& words) {
@@ -13,4 +13,4 @@ inline std::vector<char*> pointers_to(const std::vector<std::string>& words) {
   return pointers;
 }
 
-}  // namespace plumbline::real
+}  // namespace plumbline::descriptors

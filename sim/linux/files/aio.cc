@@ -16,7 +16,7 @@
 #include "sim/linux/files/transfer.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr unsigned kRingMagic = 0xa10a10a1;
@@ -296,4 +296,4 @@ bool Aio::handle(Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -8,7 +8,7 @@
 #include "sim/linux/files/linux_fs.h"
 #include "sim/linux/files/mirror.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // The asynchronous I/O of Linux, for regular files. The kernel sees none of it. A context is a ring
 // of events in the program's memory, with the kernel's layout, because engines read it directly.
@@ -53,4 +53,4 @@ class Aio {
   unsigned last_serial_ = 0;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

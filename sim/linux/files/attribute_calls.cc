@@ -16,7 +16,7 @@
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/filter.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // Lets the kernel make the call. If it succeeds, returns the file with a record.
@@ -117,4 +117,4 @@ bool handle_attribute_call(Mirror& mirror, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

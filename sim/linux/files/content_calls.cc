@@ -15,7 +15,7 @@
 #include "sim/linux/files/transfer.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 bool has_flags(const Call& call) {
@@ -151,4 +151,4 @@ bool handle_content_call(Mirror& mirror, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

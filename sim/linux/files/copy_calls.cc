@@ -17,7 +17,7 @@
 #include "sim/linux/supervisor/call_table.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 struct CopyEnd {
@@ -143,4 +143,4 @@ bool handle_copy_call(Mirror& mirror, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

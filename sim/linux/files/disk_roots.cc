@@ -9,7 +9,7 @@
 #include "nodes/base/hash.h"
 #include "sim/linux/files/real_file.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr std::string_view kChanges = "changes";
@@ -105,4 +105,4 @@ std::optional<LowerFile> DiskRoots::lower_file(const std::string& real_path,
   return LowerFile{{real.st_mode, 0, 0, FileRecord().modified, number}, root->device};
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -10,7 +10,7 @@
 #include "sim/linux/images/file_table.h"
 #include "sim/linux/supervisor/descriptor.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // A mount of a server.
 struct DiskRoot {
@@ -65,4 +65,4 @@ class DiskRoots {
   std::map<std::string, DiskRoot>::const_iterator innermost(const std::string& real_path) const;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -4,7 +4,7 @@
 
 #include "nodes/base/assert.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // The machine's files in the same folders keep their numbers, which are far lower.
@@ -77,4 +77,4 @@ void DiskSpace::give_back_number(std::uint64_t number) {
   numbers_ -= number;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

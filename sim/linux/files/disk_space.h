@@ -4,7 +4,7 @@
 
 #include "sim/linux/files/real_file.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // The blocks and the inode numbers of a host's disk. A value without I/O.
 //
@@ -36,4 +36,4 @@ class DiskSpace {
       numbers_;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -10,7 +10,7 @@
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/linux_numbers.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // The call for the next buffer after `done` bytes, if there is one.
@@ -258,4 +258,4 @@ bool handle_file_call(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

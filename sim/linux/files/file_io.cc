@@ -13,7 +13,7 @@
 #include "sim/linux/files/linux_fs.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 int require_writable(const RealFile& file) {
   const int flags = ::fcntl(file.handle.get(), F_GETFL);
@@ -99,4 +99,4 @@ void fail_read_by_chance(Mirror& mirror, const RealFile& file, std::optional<off
   throw CallError{EIO};
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -9,7 +9,7 @@
 // functions throw the call's error. They act on no thread, and so serve AIO too.
 //
 // Invariant: a write that fails has changed nothing.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 struct Access {
   std::optional<off_t> offset;  // or the descriptor's position, which then moves
@@ -45,4 +45,4 @@ void finish_write(Mirror& mirror, Thread& thread, const RealFile& file, int desc
                   const PlannedWrite& write);
 void fail_read_by_chance(Mirror& mirror, const RealFile& file, std::optional<off_t> offset);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

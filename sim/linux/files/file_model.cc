@@ -16,7 +16,7 @@
 #include "sim/linux/files/named_pipes.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // Changed pages of mappings reach the simulated disk at least this often, for its write-back.
@@ -148,4 +148,4 @@ RealFile find_file(const Program& program, const Thread& thread, const Call& cal
 
 std::unique_ptr<Model> make_file_model(Host& host) { return std::make_unique<FileModel>(host); }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

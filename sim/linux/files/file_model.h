@@ -14,7 +14,7 @@
 // make_file_model() returns the Model (host.h), which offers a call to each family below until one
 // takes it. The handle functions work like those of calls.h. The state that they share, with its
 // invariants, is in mirror.h.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 std::unique_ptr<Model> make_file_model(Host& host);
 
@@ -71,4 +71,4 @@ struct ShownNumbers {
 };
 bool handle_stat_call(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

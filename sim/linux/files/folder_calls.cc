@@ -22,7 +22,7 @@
 #include "sim/linux/files/file_model.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // All file systems below the real folders accept positions up to this one.
@@ -110,4 +110,4 @@ void list_folder(Mirror& mirror, Thread& thread, const Call& call) {
   thread.answer(std::ssize(bytes));
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

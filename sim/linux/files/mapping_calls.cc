@@ -15,7 +15,7 @@
 #include "sim/linux/files/file_model.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 struct MappedRange {
@@ -119,4 +119,4 @@ bool handle_mapping_call(Mirror& mirror, bool& has_read_only_mapping, Thread& th
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

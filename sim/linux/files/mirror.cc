@@ -17,7 +17,7 @@
 #include "sim/linux/files/file_io.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 file_note::Attributes attributes_of(const RealFile& file) {
@@ -346,4 +346,4 @@ void Mirror::report_changes(std::uint64_t id, std::int64_t from, std::int64_t to
   }
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

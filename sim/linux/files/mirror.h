@@ -16,7 +16,7 @@
 #include "sim/linux/protocol/file_notes.h"
 #include "sim/linux/supervisor/host.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Reports the changes of a host's files to its simulated disk. For a file that is not on that disk,
 // such as one in /run, its functions only keep the record.
@@ -192,4 +192,4 @@ class Mirror {
   std::uint64_t write_error_ppm_ = 0;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

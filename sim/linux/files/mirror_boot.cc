@@ -11,7 +11,7 @@
 #include "nodes/base/assert.h"
 #include "sim/linux/files/mirror.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // The image or the machine may have something under this name.
@@ -86,4 +86,4 @@ void Mirror::on(const file_note::Link& link) {
   require_of_machine(::link(restored_.at(link.id).c_str(), path.c_str()) == 0, "restore " + path);
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -12,7 +12,7 @@
 #include "nodes/base/assert.h"
 #include "sim/linux/files/mirror.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 void Mirror::on(const file_note::Done& done) {
   const auto waiting = requests_.extract(done.request);
@@ -78,4 +78,4 @@ void Mirror::request_eviction(const RealFile& file, Then then) {
           });
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -18,7 +18,7 @@
 #include "sim/linux/machine/split_overlay.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 void log_read_only(Program& program, const std::string& path) {
@@ -232,4 +232,4 @@ bool handle_name_call(Mirror& mirror, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -6,7 +6,7 @@
 
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // An open for both directions never waits, and lets any other open succeed.
@@ -48,4 +48,4 @@ void NamedPipes::release(Program& program, const struct stat& pipe, int access) 
   }
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -5,7 +5,7 @@
 
 #include "sim/linux/files/real_file.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Opens the named pipes of one host. Afterwards they are pipes like any other.
 //
@@ -30,4 +30,4 @@ class NamedPipes {
   std::vector<std::weak_ptr<Waiter>> waiters_;  // each belongs to its thread
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -10,7 +10,7 @@
 #include "sim/linux/files/real_file.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // The process whose lock blocks the thread's request, or 0. REQUIRES: its attempt was blocked.
@@ -105,4 +105,4 @@ bool handle_option_call(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

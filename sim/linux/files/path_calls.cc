@@ -18,7 +18,7 @@
 #include "sim/linux/supervisor/linux_numbers.h"
 #include "sim/linux/supervisor/sdk_image.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 struct Path {
@@ -213,4 +213,4 @@ bool handle_path_call(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

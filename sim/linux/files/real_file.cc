@@ -14,7 +14,7 @@
 #include "sim/linux/machine/disk_mounts.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // Hosts share some folders, and so the records.
@@ -135,4 +135,4 @@ void tag_all(Program& program, const struct stat& file, OpenTag tag) {
   }
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -12,7 +12,7 @@
 #include "sim/linux/threads/program.h"
 
 // The real files behind those of the hosts, and what the supervisor remembers about them.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 inline constexpr std::int64_t kBlockBytes = 4096;
 inline constexpr std::int64_t kFileBytesMax = (std::int64_t{1} << 44) - kBlockBytes;  // as on ext4
@@ -86,4 +86,4 @@ bool take_sync_error(const RealFile& file, const file_note::Done& sync);
 // For each descriptor that the program has of the file.
 void tag_all(Program& program, const struct stat& file, OpenTag tag);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -15,7 +15,7 @@
 #include "sim/linux/files/linux_fs.h"
 #include "sim/linux/machine/split_overlay.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr int kPunchHole = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
@@ -114,4 +114,4 @@ bool handle_size_call(Mirror& mirror, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -18,7 +18,7 @@
 #include "sim/linux/files/file_model.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr dev_t kProcDevice = 1;
@@ -177,4 +177,4 @@ bool handle_stat_call(Mirror& mirror, ShownNumbers& shown, Thread& thread, const
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

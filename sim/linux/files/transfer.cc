@@ -8,7 +8,7 @@
 #include <climits>
 #include <cstddef>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 std::vector<Buffer> load_buffers(const Thread& thread, Word address, Word count) {
   fail_unless(count <= IOV_MAX, EINVAL);
@@ -73,4 +73,4 @@ Word scatter(const Thread& thread, const Transfer& transfer, std::string_view by
   return done;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

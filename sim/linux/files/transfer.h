@@ -7,7 +7,7 @@
 
 #include "sim/linux/threads/program.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 struct Buffer {  // an iovec in the program's memory
   Word address;
@@ -33,4 +33,4 @@ std::string gather(const Thread& thread, const Transfer& transfer, Word skip, Wo
 // Fills its buffers, and returns the number of bytes that fit.
 Word scatter(const Thread& thread, const Transfer& transfer, std::string_view bytes);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

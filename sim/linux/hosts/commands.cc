@@ -20,9 +20,9 @@ std::vector<std::string> environment_of(const Options& options, const Launch& la
   if (!launch.inherits_environment) return launch.environment;
   const bool is_complete = std::ranges::any_of(
       options.environment, [](const std::string& one) { return one.starts_with("PATH="); });
-  return real::overridden(
+  return inputs::overridden(
       is_complete ? options.environment
-                  : real::overridden(programs::program_environment(), options.environment),
+                  : inputs::overridden(supervisor::program_environment(), options.environment),
       launch.environment);
 }
 
@@ -52,15 +52,15 @@ class Commands::Command : public Process {
 
   void start(std::uint64_t salt) {
     const Options& options = owner_->link_.options;
-    send_note(
-        process_note::Launch{.command = id_,
-                             .salt = salt,
-                             .words = launch_->command,
-                             .environment = real::overridden(environment_of(options, *launch_),
-                                                             programs::supervisor::sdk_variables()),
-                             .folder = launch_->folder.empty() ? options.folder : launch_->folder,
-                             .logs_stdout = !launch_->on_output,
-                             .user = launch_->user});
+    send_note(process_note::Launch{
+        .command = id_,
+        .salt = salt,
+        .words = launch_->command,
+        .environment =
+            inputs::overridden(environment_of(options, *launch_), supervisor::sdk_variables()),
+        .folder = launch_->folder.empty() ? options.folder : launch_->folder,
+        .logs_stdout = !launch_->on_output,
+        .user = launch_->user});
     if (!launch_->on_output) close_input();
   }
 
@@ -69,11 +69,11 @@ class Commands::Command : public Process {
   void count_read(std::int64_t size) { unread_ -= size; }
   void end(int status) {
     status_ = status;
-    add_to_hash(real::masked(std::exchange(unhashed_, {})));
+    add_to_hash(inputs::masked(std::exchange(unhashed_, {})));
   }
   void hash_output(std::string_view bytes) {
-    if (real::secrets_in_use().empty()) return add_to_hash(bytes);
-    add_to_hash(real::masked(real::take_whole_lines(unhashed_, bytes)));
+    if (inputs::secrets_in_use().empty()) return add_to_hash(bytes);
+    add_to_hash(inputs::masked(inputs::take_whole_lines(unhashed_, bytes)));
   }
 
   void lose_host() {
@@ -130,14 +130,14 @@ void Commands::take(const process_note::Log& log) {
   if (command == nullptr) return;
   command->hash_output(log.bytes);
   if (const auto launch = command->launch(); launch->on_log) return launch->on_log(log.bytes);
-  log_text(link_.world, real::masked(log.bytes));
+  log_text(link_.world, inputs::masked(log.bytes));
 }
 
 void Commands::take(const process_note::Remark& remark) {
   Command* const command = find(remark.command);
   if (command == nullptr) return;
-  const std::string text = real::masked_quotes(remark.text);
-  const std::string line = std::string(programs::supervisor::kNotePrefix) + text + "\n";
+  const std::string text = inputs::masked_quotes(remark.text);
+  const std::string line = std::string(supervisor::kNotePrefix) + text + "\n";
   const auto launch = command->launch();
   if (!launch->on_remark) return take(process_note::Log{remark.command, line});
   command->hash_output(line);
@@ -154,7 +154,7 @@ void Commands::take(const process_note::ChildCrashed& crashed) {
   if (command == nullptr) return;
   const auto launch = command->launch();
   if (launch->on_crash_of_child)
-    launch->on_crash_of_child(crashed.status, programs::supervisor::masked_stacks(crashed.crash));
+    launch->on_crash_of_child(crashed.status, supervisor::masked_stacks(crashed.crash));
 }
 
 void Commands::take(const process_note::Ended& ended) {
@@ -163,7 +163,7 @@ void Commands::take(const process_note::Ended& ended) {
   command->end(ended.status);
   const auto launch = command->launch();
   if (launch->on_crash && !ended.crash.empty())
-    launch->on_crash(programs::supervisor::masked_stacks(ended.crash).front());
+    launch->on_crash(supervisor::masked_stacks(ended.crash).front());
   if (launch->on_end) launch->on_end();
 }
 

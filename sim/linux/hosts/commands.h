@@ -10,7 +10,7 @@
 
 namespace plumbline::hosts {
 
-namespace process_note = programs::supervisor::process_note;
+namespace process_note = supervisor::process_note;
 
 // The commands of one host.
 class Commands {

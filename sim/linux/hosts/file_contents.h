@@ -11,7 +11,7 @@
 // Translates between the files of a simulated disk and the notes about them.
 namespace plumbline::hosts {
 
-namespace file_note = programs::supervisor::file_note;
+namespace file_note = supervisor::file_note;
 
 sim::Attributes stored(const file_note::Attributes& attributes);
 // With the bytes of the cache.

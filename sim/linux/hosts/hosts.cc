@@ -21,12 +21,12 @@
 namespace plumbline::hosts {
 namespace {
 
-namespace socket_note = programs::supervisor::socket_note;
+namespace socket_note = supervisor::socket_note;
 using process_note::ToSimulator;
 using process_note::ToSupervisor;
-using programs::supervisor::CoreFile;
-using programs::supervisor::masked_stacks;
-using programs::supervisor::Stopped;
+using supervisor::CoreFile;
+using supervisor::masked_stacks;
+using supervisor::Stopped;
 
 // Two runs that differ show it in their system calls long before their traffic does.
 constexpr trace::Kind kCalls{"host.calls", "its system calls so far have the hash {a:x}"};
@@ -171,7 +171,7 @@ class SteppedHost : public Host {
   }
   void on(const process_note::SystemCalls& calls) {
     run_->simulation.trace().details()->take_system_calls(world_.self,
-                                                          real::masked_quotes(calls.lines));
+                                                          inputs::masked_quotes(calls.lines));
   }
   void on(const process_note::Record& record) {
     if (run_->options.on_record) run_->options.on_record(world_.self, record.line);
@@ -184,7 +184,7 @@ class SteppedHost : public Host {
   void on(const Stopped& stopped) {
     run_->stacks_of_hang[world_.self] = masked_stacks(stopped.stacks);
     if (run_->options.on_stop)
-      run_->options.on_stop(world_.self, stopped.kind, real::masked_quotes(stopped.text));
+      run_->options.on_stop(world_.self, stopped.kind, inputs::masked_quotes(stopped.text));
   }
   void on(const process_note::Done& done) {
     const Instant now = world_.clock.now();
@@ -232,17 +232,16 @@ frames::Stacks Run::take_stacks(NodeId host) {
 }  // namespace
 
 Result<std::shared_ptr<Hosts>> Hosts::open(sim::Simulation& simulation, Options options) {
-  real::use_secrets(options.secrets);
+  inputs::use_secrets(options.secrets);
   if (options.servers > kServersMax)
     return Error{Errc::kInvalid, std::to_string(options.servers) +
                                      " servers need too many addresses; use at most 253"};
   for (std::int64_t node = std::ssize(options.layouts) + 1; node <= options.servers; ++node) {
-    options.layouts.push_back(
-        {.names = {"n" + std::to_string(node)},
-         .address = programs::supervisor::kSubnet + static_cast<std::uint32_t>(node)});
+    options.layouts.push_back({.names = {"n" + std::to_string(node)},
+                               .address = supervisor::kSubnet + static_cast<std::uint32_t>(node)});
   }
-  for (programs::supervisor::HostLayout& layout : options.layouts) {
-    for (programs::supervisor::HostMount& mount : layout.mounts) {
+  for (supervisor::HostLayout& layout : options.layouts) {
+    for (supervisor::HostMount& mount : layout.mounts) {
       mount.source = options.view.real_path(mount.source);
       while (mount.target.size() > 1 && mount.target.ends_with('/')) mount.target.pop_back();
     }

@@ -67,12 +67,12 @@ struct Options {
   // The nodes from 1 to this number have a disk and an address. All others share the clients'.
   std::int64_t servers = 0;
   std::string folder = "/";  // in which each command starts
-  // Unless it has a PATH, it adds to programs::program_environment().
+  // Unless it has a PATH, it adds to supervisor::program_environment().
   std::vector<std::string> environment = {};
   std::vector<std::string> host_folders = {};  // what a server changes there goes to its disk
   // Called once if the run cannot go on. `kind` is that of supervisor::Stopped.
   std::function<void(NodeId host, const std::string& kind, const std::string& text)> on_stop = {};
-  real::FolderView view = {};
+  inputs::FolderView view = {};
   // A server has written to a file. The path is one on its disk, or an absolute one if no loss of
   // power reaches the file.
   std::function<void(NodeId server, const std::string& path)> on_write = {};
@@ -86,19 +86,19 @@ struct Options {
   std::function<void(NodeId server, const sim::FileCall&)> before_file_call = {};
   // Asked at each boot of a server.
   std::function<std::optional<sim::CallFailure>(NodeId server)> planned_failure = {};
-  programs::supervisor::CoreOrder cores = {};
-  std::function<void(NodeId server, const programs::supervisor::CoreFile&)> on_core = {};
+  supervisor::CoreOrder cores = {};
+  std::function<void(NodeId server, const supervisor::CoreFile&)> on_core = {};
   // Takes the stack of each change of a server's disk, which is slow, but changes nothing in the
   // run. It goes to FileCall::caller, and to TraceDetails::writers.
   bool names_callers = false;
   bool runs_to_an_end = false;  // a test program, and not a server
   // One for each server, or none: server N is then nN at 192.0.2.N, with the root of the machine.
-  std::vector<programs::supervisor::HostLayout> layouts = {};
+  std::vector<supervisor::HostLayout> layouts = {};
   // A program has written this line to the path for records, in this event of its host.
   std::function<void(NodeId host, std::string_view line)> on_record = {};
   // They are in use from now on. All that the hosts report is masked, except for the output of
   // commands, records and paths, whose readers need the real bytes first.
-  real::Secrets secrets = {};
+  inputs::Secrets secrets = {};
 };
 
 // All hosts of one run, with the supervisor that runs their programs. A Host keeps it alive.

@@ -8,7 +8,7 @@ namespace plumbline::hosts {
 std::map<std::string, std::uint64_t> hash_inputs(const std::set<std::string>& paths) {
   const sim::OutsideScope outside;
   std::map<std::string, std::uint64_t> hashes;
-  for (const std::string& path : paths) hashes[path] = real::hash_input(path);
+  for (const std::string& path : paths) hashes[path] = inputs::hash_input(path);
   return hashes;
 }
 

@@ -7,7 +7,7 @@
 
 namespace plumbline::hosts {
 
-// real::hash_input() of each path. Simulated code may call it.
+// inputs::hash_input() of each path. Simulated code may call it.
 std::map<std::string, std::uint64_t> hash_inputs(const std::set<std::string>& paths);
 
 }  // namespace plumbline::hosts

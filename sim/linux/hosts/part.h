@@ -8,7 +8,7 @@
 
 namespace plumbline::hosts {
 
-using programs::supervisor::Note;
+using supervisor::Note;
 
 // What a Part gets from its host, which outlives it.
 struct Link {

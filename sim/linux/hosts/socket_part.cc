@@ -14,9 +14,9 @@
 namespace plumbline::hosts {
 namespace {
 
-using programs::supervisor::Endpoint;
-using programs::supervisor::ephemeral_port;
-using programs::supervisor::ip_of_node;
+using supervisor::Endpoint;
+using supervisor::ephemeral_port;
+using supervisor::ip_of_node;
 
 // Precedes the bytes of a datagram in a message of the simulator.
 struct DatagramHeader {

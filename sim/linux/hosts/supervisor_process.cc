@@ -19,18 +19,16 @@
 namespace plumbline::hosts {
 namespace {
 
-namespace supervisor = programs::supervisor;
-
 void become_supervisor(int socket) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::setsid();
   ::dup2(::dup(socket), STDIN_FILENO);
-  real::close_from(3);
+  descriptors::close_from(3);
   rlimit memory{};  // a seed limits its own
   ::getrlimit(RLIMIT_AS, &memory);
   memory.rlim_cur = memory.rlim_max;
   ::setrlimit(RLIMIT_AS, &memory);
-  ::execl("/proc/self/exe", "plumbline", programs::kSuperviseHostsCommand.data(), nullptr);
+  ::execl("/proc/self/exe", "plumbline", supervisor::kSuperviseHostsCommand.data(), nullptr);
   ::raise(SIGKILL);  // the seed's handlers of an exit must not run
 }
 

@@ -8,8 +8,8 @@
 namespace plumbline::hosts {
 namespace {
 
-using programs::supervisor::Endpoint;
-using programs::supervisor::kSocketBuffer;
+using supervisor::Endpoint;
+using supervisor::kSocketBuffer;
 using Death = sim::ConnectionEnd::Death;
 
 // Linux's defaults.

@@ -12,7 +12,7 @@
 
 namespace plumbline::hosts {
 
-namespace socket_note = programs::supervisor::socket_note;
+namespace socket_note = supervisor::socket_note;
 
 // Joins one socket to a simulated stream, and adds the timers by which TCP finds a dead peer.
 //

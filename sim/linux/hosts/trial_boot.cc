@@ -22,7 +22,7 @@ Status boot_host() {
   if (!hosts) return hosts.error();
   simulation.add_node(kServer, "n1", [&](World& world) { return (*hosts)->boot(world); });
   simulation.start(kServer);
-  const std::string file = programs::supervisor::folder_of_host(kServer.value) + "/data/file";
+  const std::string file = supervisor::folder_of_host(kServer.value) + "/data/file";
   std::string log;
   const auto process =
       static_cast<Host*>(simulation.node(kServer))
@@ -36,21 +36,21 @@ Status boot_host() {
                                        "); report this as a bug of Plumbline"};
 }
 
-programs::MachineNeed try_hosts() {
+supervisor::MachineNeed try_hosts() {
   const Status booted = boot_host();
-  programs::MachineNeed need{"a host that boots", "", booted.ok(), true, "sim --server"};
+  supervisor::MachineNeed need{"a host that boots", "", booted.ok(), true, "sim --server"};
   if (booted) return need;
   // The boot ends at its first obstacle, so the others are known only from the settings.
   const std::string& failure = booted.error().detail;
-  const std::string remedy = programs::remedy_for_settings();
+  const std::string remedy = supervisor::remedy_for_settings();
   need.remedy = remedy.empty() ? failure : failure.substr(0, failure.find("; ")) + "; " + remedy;
   return need;
 }
 
 }  // namespace
 
-const programs::MachineNeed& probe_hosts() {
-  static const programs::MachineNeed need = try_hosts();
+const supervisor::MachineNeed& probe_hosts() {
+  static const supervisor::MachineNeed need = try_hosts();
   return need;
 }
 

@@ -167,7 +167,7 @@ void apply_verified(FileTree& tree, const fs::path& file, const std::string& nam
 
 // Returns false if the program is not installed, or fails.
 bool run_to_file(std::vector<std::string> words, const fs::path& output) {
-  const std::vector<char*> pointers = real::pointers_to(words);
+  const std::vector<char*> pointers = descriptors::pointers_to(words);
   posix_spawn_file_actions_t actions{};
   ::posix_spawn_file_actions_init(&actions);
   for (const int stream : {STDIN_FILENO, STDERR_FILENO})

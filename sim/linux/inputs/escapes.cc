@@ -10,7 +10,7 @@
 #include "nodes/base/hex.h"
 #include "nodes/base/utf8.h"
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 namespace {
 
 // The bytes that an escape stands for, and its own length, which is 0 if there is none.
@@ -102,4 +102,4 @@ bool ends_with_escape(std::string_view text) {
   return has(2, "\\") || has(3, "%") || has(4, "\\x") || has(6, "\\u") || is_colour;
 }
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

@@ -12,7 +12,7 @@
 
 #include "sim/linux/inputs/mounts.h"
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 namespace {
 
 namespace fs = std::filesystem;
@@ -125,4 +125,4 @@ bool mount_view(const FolderView& view) {
 
 bool enter_view(const FolderView& view) { return enter_own_mounts() && mount_view(view); }
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

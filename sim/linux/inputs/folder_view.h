@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <string>
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 
 // Programs find the folder `real` at the path `shown`. Both are absolute, or both are empty.
 struct FolderView {
@@ -36,4 +36,4 @@ bool mount_view(const FolderView& view);
 // The same in new namespaces, for which it needs no root. REQUIRES: the process has one thread.
 bool enter_view(const FolderView& view);
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

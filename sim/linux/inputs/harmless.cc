@@ -13,7 +13,7 @@
 #include "nodes/base/lower_case.h"
 #include "sim/linux/inputs/variables.h"
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 namespace {
 
 namespace fs = std::filesystem;
@@ -218,4 +218,4 @@ std::vector<std::string> parse_env_file(std::string_view text) {
   return variables;
 }
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

@@ -6,7 +6,7 @@
 #include <vector>
 
 // Which values of the user's environment may be saved. Each other one is a secret.
-namespace plumbline::real {
+namespace plumbline::inputs {
 
 // The program's own files. A word that they contain is no secret, because it is public with them.
 struct OwnFiles {
@@ -33,4 +33,4 @@ std::vector<std::string> with_values_of_shell(const std::vector<std::string>& re
 // The assignments in a file such as .env, without their quotes. Other lines are ignored.
 std::vector<std::string> parse_env_file(std::string_view text);
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

@@ -14,7 +14,7 @@
 #include "sim/linux/inputs/secrets.h"
 #include "sim/linux/inputs/whole_file.h"
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 namespace {
 
 // A larger file counts by its size and its time, because a program may read only a little of it.
@@ -110,4 +110,4 @@ std::string fingerprint_of_files(const Inputs& inputs) {
   return hex16(sum).substr(0, 12);
 }
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

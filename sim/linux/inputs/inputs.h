@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 
 // All that the programs of a run have got from the machine, as a hash for each name:
 //
@@ -40,4 +40,4 @@ Inputs named_from(const std::string& folder, const Inputs& inputs);
 // The same for the same files, wherever they are. Other inputs do not count.
 std::string fingerprint_of_files(const Inputs& inputs);
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

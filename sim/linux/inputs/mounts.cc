@@ -18,7 +18,7 @@
 #include <map>
 #include <utility>
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 namespace {
 
 // Older headers lack Landlock. Its numbers are the same on x86-64 and arm64.
@@ -140,4 +140,4 @@ bool make_files_read_only(const std::string& writable) {
   return can_remount_read_only() ? remount_read_only(whole) : restrict_by_landlock(whole);
 }
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

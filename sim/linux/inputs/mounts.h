@@ -4,7 +4,7 @@
 #include <vector>
 
 // The mounts of this process, and a read-only view for the programs that nothing traces.
-namespace plumbline::real {
+namespace plumbline::inputs {
 
 // The mount points inside of `folder`, which is absolute and has no symbolic links.
 std::vector<std::string> mounts_below(const std::string& folder);
@@ -20,4 +20,4 @@ bool can_make_files_read_only();
 // the job, and the error is EACCES. Otherwise as enter_own_mounts().
 bool make_files_read_only(const std::string& writable = "");
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

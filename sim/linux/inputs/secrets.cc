@@ -12,7 +12,7 @@
 #include "nodes/base/hex.h"
 #include "sim/linux/inputs/escapes.h"
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 namespace {
 
 // A shorter value occurs by chance within other words.
@@ -278,4 +278,4 @@ std::string LogMask::append(std::string_view bytes, std::string& log) {
   return lines;
 }
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 
 // Replaces the values that no file and no terminal may show by ${NAME}. It also finds a value that
 // is escaped for JSON, HTML, C, a URL or the shell, encoded as hex or base64, or cut off. A value
@@ -57,4 +57,4 @@ class LogMask {
   std::size_t shown_ = 0;  // the bytes at the end of the log that stand for unfinished_
 };
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

@@ -11,7 +11,7 @@
 
 #include "nodes/base/hash.h"
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 
 std::vector<std::string> variables_of_shell() {
   std::vector<std::string> variables;
@@ -68,4 +68,4 @@ std::set<std::string> words_in(std::string text, std::string_view others) {
   return {std::istream_iterator<std::string>(words), {}};
 }
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

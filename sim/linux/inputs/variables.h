@@ -9,7 +9,7 @@
 #include "sim/linux/inputs/secrets.h"
 
 // The environment variables of a program, each as NAME=VALUE.
-namespace plumbline::real {
+namespace plumbline::inputs {
 
 inline std::string name_of_variable(const std::string& variable) {
   return variable.substr(0, variable.find('='));
@@ -33,4 +33,4 @@ void add_variables(const std::vector<std::string>& variables, const Secrets& sec
 // To find the variables that a file names. A word has letters, digits and those of `others`.
 std::set<std::string> words_in(std::string text, std::string_view others);
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

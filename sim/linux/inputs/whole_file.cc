@@ -6,7 +6,7 @@
 
 #include "nodes/base/typed_text.h"
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 
 std::string bytes_of_file(const std::filesystem::path& path) {
   std::ostringstream bytes;
@@ -20,4 +20,4 @@ std::string text_of_small_file(const std::filesystem::path& path) {
   return text ? std::move(*text) : std::string();
 }
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <string>
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 
 // All bytes of a file, also of one in /proc. Empty if it cannot be read.
 std::string bytes_of_file(const std::filesystem::path& path);
@@ -12,4 +12,4 @@ std::string bytes_of_file(const std::filesystem::path& path);
 // or decoded, or has more than 1 MiB.
 std::string text_of_small_file(const std::filesystem::path& path);
 
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

@@ -21,7 +21,7 @@
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/machine_probe.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // int3, and bytes that no compiler puts after it. If a thread blocks the signal of a trap, the
@@ -164,4 +164,4 @@ std::string maps_text(const Thread& thread) {
   return text;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -18,7 +18,7 @@
 #include "sim/linux/supervisor/descriptor.h"
 #include "sim/linux/supervisor/machine_probe.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 namespace fs = std::filesystem;
@@ -104,4 +104,4 @@ bool mount_overlay(const std::string& folder, const DiskRoot& root, const std::s
   return ::mount("own", folder.c_str(), "overlay", 0, options.c_str()) == 0;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -5,7 +5,7 @@
 #include "sim/linux/files/disk_roots.h"
 #include "sim/linux/supervisor/host.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Gives a server an empty disk with its $TMPDIR, and all that its layout has. Without an image, it
 // gets its own view of HOST_FOLDERS, /tmp and /var/tmp. Each host can only read the disks of the
@@ -17,4 +17,4 @@ bool mount_overlay(const std::string& folder, const DiskRoot& root, const std::s
 // Throws Stopped with errno unless `is_done`.
 void require_of_machine(bool is_done, const std::string& action);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -2,7 +2,7 @@
 
 #include "sim/linux/inputs/variables.h"
 
-namespace plumbline::programs {
+namespace plumbline::supervisor {
 
 std::vector<std::string> fixed_variables() {
   return {"LANG=C.UTF-8", "TZ=UTC0",
@@ -16,12 +16,12 @@ std::vector<std::string> fixed_variables() {
 std::vector<std::string> program_environment() {
   std::vector<std::string> given;
   std::vector<std::string> inherited;
-  for (const std::string& one : real::variables_of_shell()) {
+  for (const std::string& one : inputs::variables_of_shell()) {
     if (one.starts_with(kNodeVariablePrefix))
       given.push_back(one.substr(kNodeVariablePrefix.size()));
-    if (real::locates_runtime(real::name_of_variable(one))) inherited.push_back(one);
+    if (inputs::locates_runtime(inputs::name_of_variable(one))) inherited.push_back(one);
   }
-  return given.empty() ? real::overridden(fixed_variables(), inherited) : given;
+  return given.empty() ? inputs::overridden(fixed_variables(), inherited) : given;
 }
 
-}  // namespace plumbline::programs
+}  // namespace plumbline::supervisor

@@ -9,7 +9,7 @@
 
 #include "sim/linux/inputs/variables.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr std::uint32_t kExtended = 0x8000'0000;
@@ -87,7 +87,7 @@ CpuidResult leaf_without_features(std::uint32_t leaf) {
 }  // namespace
 
 FixedProcessor::FixedProcessor(const std::string& flags) {
-  const std::set<std::string> real = real::words_in(flags, "_");
+  const std::set<std::string> real = inputs::words_in(flags, "_");
   for (const auto& [leaf, word, features] : kFeatureWords) {
     std::istringstream list(features);
     std::string name;
@@ -194,4 +194,4 @@ Limits fixed_limits() {
   return limits;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -9,7 +9,7 @@
 #include <vector>
 
 // The machine that each supervised program sees, as values without I/O.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 struct CpuidResult {
   std::uint32_t eax = 0, ebx = 0, ecx = 0, edx = 0;
@@ -52,4 +52,4 @@ Limits fixed_limits();
 inline constexpr int kEnforcedLimits[] = {RLIMIT_FSIZE, RLIMIT_DATA, RLIMIT_STACK, RLIMIT_NOFILE,
                                           RLIMIT_AS};
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -8,7 +8,7 @@
 
 #include "nodes/base/parse_number.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // A line of either file. The C library would load the modules of the image to read them.
@@ -62,4 +62,4 @@ HostUser find_host_user(const std::string& user) {
   return {settings, account.home.empty() ? "/" : account.home};
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

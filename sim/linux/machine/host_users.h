@@ -4,7 +4,7 @@
 
 #include "sim/linux/threads/program.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 struct HostUser {
   ThreadSettings settings;  // with its ids and groups
@@ -15,4 +15,4 @@ struct HostUser {
 // needs no entry there, and a named group replaces all others. Throws Stopped.
 HostUser find_host_user(const std::string& user);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -7,7 +7,7 @@
 
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // The kernel has recorded its own times and ids.
@@ -75,4 +75,4 @@ bool handle_ipc_call(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

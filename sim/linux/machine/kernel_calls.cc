@@ -19,7 +19,7 @@
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/linux_numbers.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // What Linux 5.0 has.
@@ -66,4 +66,4 @@ bool handle_kernel_call(Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -21,7 +21,7 @@
 #include "sim/linux/machine/disk_mounts.h"
 #include "sim/linux/machine/namespaces.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 namespace fs = std::filesystem;
@@ -36,7 +36,7 @@ Descriptor open_path(const std::string& path) {
 const images::FileTable& table_of_image(const std::string& image) {
   static std::map<std::string, images::FileTable> tables;
   if (tables.contains(image)) return tables.at(image);
-  const std::string bytes = real::bytes_of_file(image + images::kTableName);
+  const std::string bytes = inputs::bytes_of_file(image + images::kTableName);
   std::optional<images::FileTable> table = images::decode_table(bytes);
   if (!table) {
     throw Stopped{"cannot-start", "cannot read the unpacked image " + image +
@@ -54,7 +54,7 @@ std::string make_mount_point(const std::string& target, bool is_folder) {
     fs::create_directories(whole, error);
     errno = error.value();
     require_of_machine(
-        !error || (errno == EROFS && real::add_folder_in_memory(whole, kMountWorkplace)),
+        !error || (errno == EROFS && inputs::add_folder_in_memory(whole, kMountWorkplace)),
         "create " + target + " for a mount");
     if (!is_folder && fs::remove(whole)) std::ofstream(whole).flush();
   }
@@ -276,4 +276,4 @@ void LayoutMounts::mount_all(DiskRoots& roots) {
   }
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

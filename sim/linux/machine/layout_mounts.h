@@ -6,7 +6,7 @@
 #include "sim/linux/files/disk_roots.h"
 #include "sim/linux/supervisor/host.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // The image and the mounts of a server's HostLayout. All functions throw Stopped.
 class LayoutMounts {
@@ -36,4 +36,4 @@ class LayoutMounts {
   int layers_ = 0;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -13,7 +13,7 @@
 
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 void change_limit(Program& program, const Thread& owner, int resource, rlimit limit) {
@@ -80,4 +80,4 @@ std::string limits_text(const Thread& thread) {
   return text;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -22,7 +22,7 @@
 #include "sim/linux/supervisor/host.h"
 #include "sim/linux/supervisor/machine_probe.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // Reads a page at a time, because each read is a system call.
@@ -228,4 +228,4 @@ bool handle_machine_call(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -10,7 +10,7 @@
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/machine_probe.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // Each process shows this size, because the real one depends on the machine's load.
@@ -137,4 +137,4 @@ std::optional<std::string> text_of_machine_file(const Program& program, const st
       kMemoryBytes >> 10, kMemoryBytes >> 11);
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

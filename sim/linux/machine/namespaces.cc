@@ -24,7 +24,7 @@
 #include "sim/linux/supervisor/linux_numbers.h"
 #include "sim/linux/supervisor/machine_probe.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 namespace fs = std::filesystem;
@@ -192,12 +192,12 @@ void leave_machine(const std::vector<HostLayout>& servers) {
   mount_names(servers);
 }
 
-void show_checkout(const real::FolderView& view) {
+void show_checkout(const inputs::FolderView& view) {
   std::error_code ignored;
   if (!view.moves() || fs::equivalent(view.real, view.shown, ignored)) return;
   // This works only in the folders that belong to the run, such as /tmp, and keeps them writable.
   fs::create_directories(view.shown, ignored);
-  require(real::mount_view(view), "mount " + view.shown);
+  require(inputs::mount_view(view), "mount " + view.shown);
 }
 
 bool make_read_only(const std::string& path) { return change_mounts(path, kReadOnly, 0); }
@@ -230,4 +230,4 @@ std::string Namespaces::root() const {
   return fmt::format("/proc/{}/fd/{}", ::getpid(), root_.get());
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

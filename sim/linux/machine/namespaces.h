@@ -9,13 +9,13 @@
 #include "sim/linux/protocol/host_layout.h"
 #include "sim/linux/supervisor/descriptor.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Makes this process root of a user namespace, in which the machine's files are read-only, and
 // mounts what all hosts share. Throws Stopped.
 void leave_machine(const std::vector<HostLayout>& servers);
 // After that: mounts the view, unless it is there already. Throws Stopped.
-void show_checkout(const real::FolderView& view);
+void show_checkout(const inputs::FolderView& view);
 
 // The file in kHostsFolder that stands for kNameFiles[index].
 inline std::string name_file_of(std::size_t index) { return ".names" + std::to_string(index); }
@@ -40,4 +40,4 @@ class Namespaces {
   Descriptor root_;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -9,7 +9,7 @@
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/host.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 namespace fs = std::filesystem;
@@ -64,4 +64,4 @@ std::optional<std::string> text_of_host_file(Program& program, const Thread& rea
   return uuid_line(hash_name(program.scheduler.random_bytes(reader.process, 16)));
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

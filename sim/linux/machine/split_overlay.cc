@@ -20,7 +20,7 @@
 #include "sim/linux/protocol/host_protocol.h"
 #include "sim/linux/protocol/lines.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 namespace fs = std::filesystem;
@@ -161,7 +161,7 @@ void mount_machine_folder(const std::string& folder, DiskRoot& root, const std::
   // All hosts and all their starts share one skeleton, so they see the same files.
   static std::map<std::string, Skeleton> skeletons;
   const std::string place = fmt::format("{}/.skeletons/{}", kHostsFolder, skeletons.size());
-  const std::vector<std::string> mounts = real::mounts_below(folder);
+  const std::vector<std::string> mounts = inputs::mounts_below(folder);
   if (!mounts.empty() && skeletons.try_emplace(folder, folder, root.lower, place, mounts)
                              .first->second.mount(root, layers + "/split"))
     return;
@@ -196,4 +196,4 @@ void check_move(const DiskRoots& roots, const std::string& from, const std::stri
                                             name_in_folder(target, to)));
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

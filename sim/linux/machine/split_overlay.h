@@ -14,7 +14,7 @@
 // Invariants:
 // - A split folder is one DiskRoot, so its files have the same paths on the disk as without mounts.
 // - A call that fails only because of the split ends the run, with the name of the mount.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Like mount_overlay(), and notes a split in `root`. Throws Stopped.
 void mount_machine_folder(const std::string& folder, DiskRoot& root, const std::string& layers);
@@ -25,4 +25,4 @@ void check_change(const DiskRoots& roots, const std::string& path, long result);
 // Before a rename or a link.
 void check_move(const DiskRoots& roots, const std::string& from, const std::string& to);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -7,7 +7,7 @@
 
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr unsigned kKeep = ~0U;
@@ -93,4 +93,4 @@ bool handle_user_call(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

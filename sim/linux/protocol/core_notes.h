@@ -8,7 +8,7 @@
 #include "sim/linux/inputs/folder_view.h"
 
 // What the simulator and the supervisor tell each other about core files.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // It is given before the programs start. A fatal signal then leaves the core file NODE.core, which
 // replaces that of an earlier one. The cores of living processes are named NODE-PROCESS.core.
@@ -17,7 +17,7 @@ struct CoreOrder {
   std::string node = {};    // empty: each node, but not the clients
   bool includes_hangs = false;
   std::uint64_t bytes_max = 0;  // of each core with its copies; with 0, it is only reported
-  real::FolderView view = {};
+  inputs::FolderView view = {};
 
   bool includes(std::string_view name) const {
     return !folder.empty() && (node.empty() || node == name);
@@ -37,4 +37,4 @@ struct CoreFile {
   std::string root = {};             // of the host's image, in which a debugger finds libraries
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

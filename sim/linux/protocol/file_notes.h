@@ -12,7 +12,7 @@
 //
 // An id numbers a file within one incarnation, from its Restore or Create until its Forget. Each
 // request gets one Done, unless the host ends first.
-namespace plumbline::programs::supervisor::file_note {
+namespace plumbline::supervisor::file_note {
 
 // A file by its id, or a directory by its path and the id 0.
 struct Target {
@@ -219,4 +219,4 @@ struct Done {
 using ToSupervisor =
     Vocabulary<Note::Topic::kFiles, Mount, Restore, Link, Condition, Done, Whiteout>;
 
-}  // namespace plumbline::programs::supervisor::file_note
+}  // namespace plumbline::supervisor::file_note

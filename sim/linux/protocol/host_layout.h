@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Something that a host sees at a path, in place of what its root has there.
 struct HostMount {
@@ -33,4 +33,4 @@ struct HostLayout {
   bool operator==(const HostLayout&) const = default;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

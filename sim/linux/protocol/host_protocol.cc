@@ -10,7 +10,7 @@
 #include "nodes/base/little_endian.h"
 #include "sim/linux/protocol/note_encoding.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 void send_notes(int socket, const std::vector<Note>& notes) {
   std::string frame(sizeof(std::size_t), '\0');
@@ -38,4 +38,4 @@ std::vector<Note> receive_notes(int socket) {
   return take_field<std::vector<Note>>(rest);
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

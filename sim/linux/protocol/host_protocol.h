@@ -6,7 +6,7 @@
 
 // What the simulator and the supervisor of its hosts tell each other. A step of one host takes a
 // list of notes, and answers with one.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // These differ from the machine's.
 inline constexpr const char* kNameFiles[] = {"/etc/hosts", "/etc/nsswitch.conf", "/etc/resolv.conf",
@@ -30,4 +30,4 @@ struct Note {
 void send_notes(int socket, const std::vector<Note>& notes);
 std::vector<Note> receive_notes(int socket);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -11,7 +11,7 @@
 #include "nodes/base/quote_json.h"
 #include "sim/linux/protocol/note_encoding.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr std::size_t kUnfinishedBytesMax = 200;
@@ -234,4 +234,4 @@ void write_all(int descriptor, std::string_view bytes) {
   }
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -15,7 +15,7 @@
 // The simulator writes one line, and waits. The answer has the program's messages, records and core
 // files, each on a line of its own. It ends with done_line(), or with stopped_line(), after which
 // the supervisor exits. The first line also starts the program.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Begins each line that the supervisor adds to the log.
 inline constexpr std::string_view kNotePrefix = "plumbline: ";
@@ -86,4 +86,4 @@ std::optional<std::string> parse_record_line(std::string_view line);
 std::optional<Step> read_step(std::string& buffer);
 void write_all(int descriptor, std::string_view bytes);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -16,7 +16,7 @@
 
 // Turns structs with named fields into notes, and back. Both ends are the same executable, so the
 // encoding needs no version. A field is trivially copyable, a string, a vector, or such a struct.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 template <class Field>
 void append_field(std::string& bytes, const Field& field) {
@@ -98,4 +98,4 @@ struct Vocabulary {
   }
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -31,11 +31,11 @@
 //  1. Both sides take turns. So no program runs while the simulator does.
 //  2. The steps of a host go from Start to ShutDown, and those two alternate.
 //  3. The notes that frame a step stand only in the places above.
-namespace plumbline::programs::supervisor::process_note {
+namespace plumbline::supervisor::process_note {
 
 struct Open {
   std::int64_t servers;
-  real::FolderView view;
+  inputs::FolderView view;
   std::vector<std::string> host_folders;
   CoreOrder cores = {};
   std::vector<HostLayout> layouts = {};  // one for each server
@@ -144,4 +144,4 @@ using ToSimulator = Vocabulary<Note::Topic::kProcesses, Root, Output, Log, Remar
                                MachineFile, SystemCalls, CoreFile, AllStacks, Done, Stopped, Record,
                                sim::Preemption, ChildCrashed>;
 
-}  // namespace plumbline::programs::supervisor::process_note
+}  // namespace plumbline::supervisor::process_note

@@ -4,7 +4,7 @@
 #include <vector>
 
 // Where the programs of a host find what the SDKs of Antithesis expect.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Below kHostsFolder, which each host sees.
 inline constexpr const char* kSdkFolder = "/run/plumbline-hosts/sdk";
@@ -28,4 +28,4 @@ inline std::vector<std::string> sdk_variables() {
           std::string("ANTITHESIS_STOP_FAULTS=") + kStopFaultsPath};
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -9,7 +9,7 @@
 #include "sim/linux/protocol/note_encoding.h"
 
 // The notes of Note::Topic::kSockets, and the addresses in them.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // An IPv4 address. IPv6 has only the loopback, so unused numbers stand for its addresses.
 using Ip = std::uint32_t;
@@ -124,4 +124,4 @@ using ToSupervisor = Vocabulary<Note::Topic::kSockets, Connected, Accepted, Ackn
                                 Payload, Taken, Finish, Datagram>;
 
 }  // namespace socket_note
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -11,7 +11,7 @@
 #include <iterator>
 #include <utility>
 
-namespace plumbline::real {
+namespace plumbline::records {
 namespace {
 
 constexpr std::size_t kComparedBytesMax = 4096;
@@ -98,4 +98,4 @@ std::vector<std::string> RecordFolder::read_all() const {
   return records;
 }
 
-}  // namespace plumbline::real
+}  // namespace plumbline::records

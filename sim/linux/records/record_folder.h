@@ -9,7 +9,7 @@
 #include "nodes/base/result.h"
 #include "sim/linux/records/record_splitter.h"
 
-namespace plumbline::real {
+namespace plumbline::records {
 
 // The files of $ANTITHESIS_OUTPUT_DIR that have records.
 inline constexpr std::array kRecordFiles = {"sdk.jsonl", "sdk.json"};
@@ -52,4 +52,4 @@ class RecordFolder {
   std::array<Place, kRecordFiles.size()> places_;
 };
 
-}  // namespace plumbline::real
+}  // namespace plumbline::records

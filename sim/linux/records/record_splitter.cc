@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace plumbline::real {
+namespace plumbline::records {
 namespace {
 
 // A file that a program has mapped has zeros between its records.
@@ -68,4 +68,4 @@ void RecordSplitter::end_record() {
   is_quoted_ = is_escaped_ = false;
 }
 
-}  // namespace plumbline::real
+}  // namespace plumbline::records

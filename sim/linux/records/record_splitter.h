@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace plumbline::real {
+namespace plumbline::records {
 
 // Cuts the bytes of one writer into records. A record is an object of JSON on one line, but its
 // details may have any bytes, and its writer may leave out the newline.
@@ -37,4 +37,4 @@ class RecordSplitter {
   bool is_escaped_ = false;
 };
 
-}  // namespace plumbline::real
+}  // namespace plumbline::records

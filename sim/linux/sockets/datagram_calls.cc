@@ -8,7 +8,7 @@
 
 #include "sim/linux/sockets/socket_call.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr Word kDatagramMax = 65'507;
@@ -155,4 +155,4 @@ bool handle_datagram_call(const SocketCall& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

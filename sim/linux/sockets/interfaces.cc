@@ -13,7 +13,7 @@
 
 #include "sim/linux/sockets/socket_call.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 struct Interface {
@@ -157,4 +157,4 @@ std::vector<std::string> answer_netlink(Program& program, const std::string& req
   return parts;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

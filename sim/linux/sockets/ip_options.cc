@@ -15,7 +15,7 @@
 #include "sim/linux/supervisor/filter.h"
 #include "sim/linux/supervisor/linux_numbers.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 using Name = std::pair<int, int>;  // with its level
@@ -169,4 +169,4 @@ bool handle_ip_option(const SocketCall& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -12,7 +12,7 @@
 
 #include "nodes/base/assert.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // About what Linux counts for a datagram beside its bytes.
@@ -356,4 +356,4 @@ void Network::poll() {
   }
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -12,7 +12,7 @@
 #include "sim/linux/sockets/socket_end.h"
 #include "sim/linux/supervisor/host.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 struct IpSocket;
 
@@ -163,4 +163,4 @@ class Network {
   std::uint64_t last_id_ = 0;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

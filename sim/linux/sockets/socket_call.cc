@@ -8,7 +8,7 @@
 #include <cstddef>
 #include <utility>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 Ip ip_of(in_addr_t address) {
@@ -95,4 +95,4 @@ void SocketCall::store_source(Endpoint source) const {
   if (address != 0) thread.store(size_at, socklen_t{0});
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

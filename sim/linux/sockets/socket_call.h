@@ -7,7 +7,7 @@
 #include "sim/linux/sockets/network.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // A thread's call whose first argument is an IP socket.
 struct SocketCall : Call {
@@ -51,4 +51,4 @@ bool handle_interface_ioctl(Thread& thread, const Call& call, Ip own);
 std::vector<std::string> answer_netlink(Program& program, const std::string& request, unsigned port,
                                         Ip own);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -12,7 +12,7 @@
 #include "nodes/base/assert.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 Socket socket_of_type(int type) {
@@ -106,4 +106,4 @@ bool handle_socket_call(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

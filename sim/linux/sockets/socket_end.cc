@@ -15,7 +15,7 @@
 
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr sockaddr_un kListenerName{AF_UNIX, "\0plumbline"};  // in the host's network namespace
@@ -100,4 +100,4 @@ void discard_bytes(int socket, int count) {
   if (count > 0) ::recv(socket, std::string(count, '\0').data(), count, MSG_DONTWAIT);
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -6,7 +6,7 @@
 #include "sim/linux/supervisor/descriptor.h"
 #include "sim/linux/threads/program.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // The supervisor's end of the Unix socket that a program has in place of an IP socket. Through it,
 // the supervisor decides what the kernel reports to reads and polls. One byte from the program's
@@ -47,4 +47,4 @@ class Borrowed {
 int unread_bytes(int socket);
 void discard_bytes(int socket, int count);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

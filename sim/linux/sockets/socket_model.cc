@@ -13,7 +13,7 @@
 #include "sim/linux/sockets/unix_sockets.h"
 #include "sim/linux/supervisor/filter.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // Their first argument may be a socket.
@@ -144,4 +144,4 @@ class SocketModel : public Model {
 
 std::unique_ptr<Model> make_socket_model(Host& host) { return std::make_unique<SocketModel>(host); }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

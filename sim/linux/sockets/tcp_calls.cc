@@ -8,7 +8,7 @@
 
 #include "sim/linux/sockets/socket_call.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // Linux lowers a larger backlog to net.core.somaxconn.
@@ -247,4 +247,4 @@ bool handle_tcp_call(const SocketCall& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -13,7 +13,7 @@
 
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // Empty for an abstract name, which the host's network namespace confines.
@@ -99,4 +99,4 @@ bool UnixSockets::handle(Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

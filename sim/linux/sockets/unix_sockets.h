@@ -7,7 +7,7 @@
 
 #include "sim/linux/threads/program.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // The kernel carries the Unix sockets of a host. A read-only mount does not keep a program from the
 // sockets of the machine, so only those paths can be reached that this host has bound.
@@ -27,4 +27,4 @@ class UnixSockets {
   int names_ = 0;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -12,7 +12,7 @@
 #include "sim/linux/protocol/lines.h"
 #include "sim/linux/supervisor/linux_numbers.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 namespace table {
 
@@ -576,4 +576,4 @@ std::string name_of_call(long number) {
   return name != nullptr ? name : "system call " + std::to_string(number);
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

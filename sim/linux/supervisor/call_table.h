@@ -21,7 +21,7 @@
 //  2. A treatment that leaves a call to its handlers names a handler.
 //  3. A failure has an errno, and a call that never stops has no handler and no condition.
 //  4. The models of a host see no call of a Maelstrom node.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 inline constexpr Word kHugePageBytes = 2 << 20;
 
@@ -143,4 +143,4 @@ std::span<const CallRow> call_rows();
 const CallRow& row_of(long number);
 std::string name_of_call(long number);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

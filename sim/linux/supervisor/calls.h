@@ -12,7 +12,7 @@
 #include "sim/linux/supervisor/call_table.h"
 #include "sim/linux/threads/program.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Each handle function models one family of system calls. It sees the calls whose row in
 // call_table.cc names it, and returns false to leave one to the rest of the row. If it neither
@@ -163,4 +163,4 @@ void dispatch_call(Program& program, Thread& thread, const Call& call);
 void fail_and_log(Program& program, Thread& thread, int error, const Stopped& refusal);
 void warn_once(Program& program, const std::string& text);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

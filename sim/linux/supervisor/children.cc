@@ -19,7 +19,7 @@
 #include "nodes/base/assert.h"
 #include "sim/linux/protocol/lines.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr std::chrono::microseconds kTickPeriod(1'000);
@@ -188,4 +188,4 @@ void Children::check_cpu_time(pid_t thread) {
                           hang_after_.count(), name_of_thread(thread))};
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -10,7 +10,7 @@
 #include <set>
 #include <string>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // A thread of `process` is interrupted when it has run for about this long without a stop.
 struct Patience {
@@ -75,4 +75,4 @@ class Children {
   std::map<pid_t, int> early_;  // statuses that came during a wait for another thread
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

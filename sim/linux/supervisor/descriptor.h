@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // A file that the supervisor has open, or -1.
 class Descriptor {
@@ -27,4 +27,4 @@ class Descriptor {
   int number_;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

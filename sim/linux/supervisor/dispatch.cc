@@ -22,7 +22,7 @@
 #include "sim/linux/supervisor/host.h"
 #include "sim/linux/supervisor/record_streams.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // A file that one run of a Maelstrom node writes could change the next run.
@@ -124,4 +124,4 @@ void fail_and_log(Program& program, Thread& thread, int error, const Stopped& re
   thread.answer(-error);
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

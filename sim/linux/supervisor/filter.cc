@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 namespace {
 
@@ -44,4 +44,4 @@ bool install_filter(Passing passing) {
   return error == 0;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

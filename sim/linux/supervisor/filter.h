@@ -4,7 +4,7 @@
 
 // The seccomp filter. Invariant: a call that stops is one that Treatment::lets_pass() rejects,
 // unless nothing passes. dispatch.cc asserts that.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Which calls go to the kernel without a stop.
 enum class Passing { kOfNode, kOfHost, kNothing };
@@ -13,4 +13,4 @@ enum class Passing { kOfNode, kOfHost, kNothing };
 // false if the kernel forbids that.
 bool install_filter(Passing passing);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -10,7 +10,7 @@
 #include "sim/linux/protocol/socket_notes.h"
 #include "sim/linux/threads/program.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // The supervisor's half of one topic, for one incarnation of a host. From its construction to its
 // destruction, each call finds the supervisor in the host's own namespaces for mounts, network and
@@ -84,4 +84,4 @@ int serve_hosts(const process_note::Open& open);
 // process_model.cc: commands.
 std::unique_ptr<Model> make_process_model(Host& host);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -31,7 +31,7 @@
 #include "sim/linux/supervisor/host.h"
 #include "sim/linux/supervisor/record_streams.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr std::chrono::seconds kHangAfter(20);
@@ -234,4 +234,4 @@ int serve_hosts(const Open& open) {
   return 1;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -12,7 +12,7 @@
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/host.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 bool is_below(const std::string& path, const std::string& folder) {
@@ -98,4 +98,4 @@ void note_executable(Program& program, const Thread& thread) {
   if (input.starts_with('/')) add_input(program, input);
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -5,7 +5,7 @@
 // Collects the paths of the machine that a program uses, in Program::new_inputs.
 //
 // Invariant: each path is absolute, and is added once.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Before the models see the call. Returns whether the call is a *lookup*: it only asks about a name
 // of the machine, or tries one that does not exist. How many lookups a program makes depends on its
@@ -15,4 +15,4 @@ bool note_path_of_call(Program& program, const Thread& thread, const Call& call)
 // REQUIRES: the thread has stopped at an exec.
 void note_executable(Program& program, const Thread& thread);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -21,7 +21,7 @@
 #include "sim/linux/machine/fixed_machine.h"
 #include "sim/linux/protocol/lines.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // Any other exit status of the child before its exec is the errno of that exec.
@@ -33,7 +33,7 @@ constexpr int kFilterFailed = 255;
   ::personality(ADDR_NO_RANDOMIZE);  // probe_machine() reports if this fails
   for (int i = 0; i < 3; ++i) ::dup2(streams[i], i);
   if (invocation.logs_stdout) ::dup2(STDERR_FILENO, STDOUT_FILENO);
-  real::close_from(3);
+  descriptors::close_from(3);
   if (!invocation.folder.empty() && ::chdir(invocation.folder.c_str()) != 0) ::_exit(errno);
   ::setsid();  // no signals from the terminal
   for (int signal = 1; signal < NSIG; ++signal) std::signal(signal, SIG_DFL);
@@ -43,8 +43,8 @@ constexpr int kFilterFailed = 255;
     set_soft_limit(0, resource, fixed_limits()[resource].rlim_cur);
   set_soft_limit(0, RLIMIT_CORE, 0);
   ::umask(022);
-  std::vector<char*> variables = real::pointers_to(invocation.environment);
-  const std::vector<char*> words = real::pointers_to(invocation.words);
+  std::vector<char*> variables = descriptors::pointers_to(invocation.environment);
+  const std::vector<char*> words = descriptors::pointers_to(invocation.words);
   environ = variables.data();  // for its PATH
   // An allocator may read the clock, so nothing allocates after rdtsc is turned off.
   if (!install_filter(passing) || ::prctl(PR_SET_TSC, PR_TSC_SIGSEGV) != 0) ::_exit(kFilterFailed);
@@ -103,4 +103,4 @@ Tracee launch(const Invocation& invocation, const std::array<int, 3>& streams, C
   throw cannot_start(invocation.words.at(0), WEXITSTATUS(status));
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

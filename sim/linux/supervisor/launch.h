@@ -10,7 +10,7 @@
 #include "sim/linux/supervisor/filter.h"
 #include "sim/linux/supervisor/tracee.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 struct Invocation {
   std::vector<std::string> words;
@@ -28,4 +28,4 @@ void set_soft_limit(pid_t process, int resource, rlim_t value);
 Tracee launch(const Invocation& invocation, const std::array<int, 3>& streams, Children& children,
               Passing passing);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -1,6 +1,6 @@
 #pragma once
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // The archive's old headers lack these. They are the same on x86-64 and arm64.
 constexpr long kPidfdOpen = 434;
@@ -12,4 +12,4 @@ constexpr long kMountSetattr = 442;
 constexpr int kIpv6MulticastAll = 29;
 constexpr unsigned kMapDroppable = 8;
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -33,7 +33,7 @@
 #include <cstddef>
 #endif
 
-namespace plumbline::programs {
+namespace plumbline::supervisor {
 namespace {
 
 #ifdef PLUMBLINE_TRACING
@@ -114,15 +114,15 @@ std::string line_of_cpuinfo(const std::string& name) {
 
 std::uint64_t hash_of_hard_limits() {
   std::uint64_t hash = 0;
-  for (const int resource : supervisor::kEnforcedLimits) {
+  for (const int resource : kEnforcedLimits) {
     rlimit limit{};
     ::getrlimit(resource, &limit);
-    hash = combine(hash, std::min(limit.rlim_max, supervisor::fixed_limits()[resource].rlim_max));
+    hash = combine(hash, std::min(limit.rlim_max, fixed_limits()[resource].rlim_max));
   }
   return hash;
 }
 
-real::Inputs find_facts() {
+inputs::Inputs find_facts() {
   utsname names{};
   ::uname(&names);
   const auto hash_of = [](const auto& value) { return hash_bytes(fmt::to_string(value)); };
@@ -131,14 +131,13 @@ real::Inputs find_facts() {
           {"the processor's support for x86-64-v3, AES and XSAVEC",
            hash_of(fixed_processor().cpuinfo())},
           {"the processor's trap for cpuid in generated code", hash_of(has_cpuid_trap())},
-          {"the processor's size of signal frames",
-           hash_of(::getauxval(supervisor::kAtSignalStackMin))},
+          {"the processor's size of signal frames", hash_of(::getauxval(kAtSignalStackMin))},
           {"the machine's support for fixed addresses", hash_of(has_fixed_addresses())},
           {"the user's hard limit of memory or files (ulimit -H)", hash_of_hard_limits()}};
 }
 
 bool is_old_kernel(const std::string& proc) {
-  std::istringstream release(real::bytes_of_file(proc + "/sys/kernel/osrelease"));
+  std::istringstream release(inputs::bytes_of_file(proc + "/sys/kernel/osrelease"));
   std::pair<int, int> version;
   char dot = 0;
   return release >> version.first >> dot >> version.second && version < std::pair(5, 12);
@@ -147,11 +146,11 @@ bool is_old_kernel(const std::string& proc) {
 // A process cannot read the rules of its filter or its profile, so each one counts as an obstacle.
 std::vector<std::string> missing_options(const std::string& proc) {
   std::vector<std::string> options;
-  if (real::bytes_of_file(proc + "/self/status").find("\nSeccomp:\t2") != std::string::npos)
+  if (inputs::bytes_of_file(proc + "/self/status").find("\nSeccomp:\t2") != std::string::npos)
     options.emplace_back("--security-opt seccomp=unconfined");
   // Docker's profile allows a user namespace, and forbids mount. Ubuntu's sysctl applies the
   // profile unprivileged_userns to a process that has created a namespace.
-  const std::string profile = real::bytes_of_file(proc + "/self/attr/apparmor/current");
+  const std::string profile = inputs::bytes_of_file(proc + "/self/attr/apparmor/current");
   if (profile.find("(enforce)") != std::string::npos && !profile.starts_with("unprivileged_userns"))
     options.emplace_back("--security-opt apparmor=unconfined");
   return options;
@@ -171,7 +170,7 @@ std::vector<std::string> missing_sysctls(const std::string& proc) {
   for (const auto& [name, forbids, allows] : kSettings) {
     std::string path = name;
     std::ranges::replace(path, '.', '/');
-    if (real::bytes_of_file(fmt::format("{}/sys/{}", proc, path)) == fmt::format("{}\n", forbids))
+    if (inputs::bytes_of_file(fmt::format("{}/sys/{}", proc, path)) == fmt::format("{}\n", forbids))
       values.push_back(fmt::format("{}={}", name, allows));
   }
   return values;
@@ -187,8 +186,8 @@ const std::vector<MachineNeed>& probe_machine() {
 std::vector<MachineNeed> probe_options() {
   std::vector<std::string> mounts;
   for (const std::string& folder : temporary_folders())
-    std::ranges::copy(real::mounts_below(folder), std::back_inserter(mounts));
-  return {{"a read-only view of the files", kRemedyForReadOnly, real::can_make_files_read_only(),
+    std::ranges::copy(inputs::mounts_below(folder), std::back_inserter(mounts));
+  return {{"a read-only view of the files", kRemedyForReadOnly, inputs::can_make_files_read_only(),
            false, "sim --lockstep"},
           {"fixed addresses", kRemedyForAddresses, has_fixed_addresses(), false,
            "sim --faults preempt"},
@@ -222,13 +221,13 @@ const std::set<std::string>& temporary_folders() {
   return folders;
 }
 
-const supervisor::FixedProcessor& fixed_processor() {
-  static const supervisor::FixedProcessor processor(line_of_cpuinfo("flags"));
+const FixedProcessor& fixed_processor() {
+  static const FixedProcessor processor(line_of_cpuinfo("flags"));
   return processor;
 }
 
-const real::Inputs& facts_of_machine() {
-  static const real::Inputs facts = find_facts();
+const inputs::Inputs& facts_of_machine() {
+  static const inputs::Inputs facts = find_facts();
   return facts;
 }
 
@@ -250,4 +249,4 @@ std::string remedy_for_namespaces() {
                         : remedy;
 }
 
-}  // namespace plumbline::programs
+}  // namespace plumbline::supervisor

@@ -7,7 +7,7 @@
 #include "sim/linux/inputs/inputs.h"
 #include "sim/linux/machine/fixed_machine.h"
 
-namespace plumbline::programs {
+namespace plumbline::supervisor {
 
 // Something that the supervisor asks of the machine.
 struct MachineNeed {
@@ -37,11 +37,11 @@ inline constexpr const char* kRemedyForReadOnly =
 const std::set<std::string>& temporary_folders();
 
 // The fixed processor, as far as the real one allows it.
-const supervisor::FixedProcessor& fixed_processor();
+const FixedProcessor& fixed_processor();
 
 // All about this machine that can change a run, although programs see a fixed one. A run records
 // these facts among its inputs.
-const real::Inputs& facts_of_machine();
+const inputs::Inputs& facts_of_machine();
 
 // Says how to change each setting of this machine that can keep a simulated host from booting.
 // Empty if there is no such setting.
@@ -49,4 +49,4 @@ std::string remedy_for_settings(const std::string& proc = "/proc");
 // The same, but never empty.
 std::string remedy_for_namespaces();
 
-}  // namespace plumbline::programs
+}  // namespace plumbline::supervisor

@@ -12,7 +12,7 @@
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/host.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 class ProcessModel : public Model {
@@ -115,4 +115,4 @@ std::unique_ptr<Model> make_process_model(Host& host) {
   return std::make_unique<ProcessModel>(host);
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -21,7 +21,7 @@
 #include "sim/linux/supervisor/host.h"
 #include "sim/linux/supervisor/sdk_image.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 namespace fs = std::filesystem;
@@ -43,7 +43,7 @@ void send_records(const Program& program, const std::vector<std::string>& record
   }
 }
 
-void take_and_erase(const Program& program, const Descriptor& file, real::RecordSplitter& into) {
+void take_and_erase(const Program& program, const Descriptor& file, records::RecordSplitter& into) {
   const std::vector<file_note::Piece> pieces = read_pieces(file, 0, kFileBytesMax);
   if (pieces.empty()) return;
   std::string bytes;
@@ -57,7 +57,7 @@ void take_and_erase(const Program& program, const Descriptor& file, real::Record
 
 void take_from_sdk_folder(Program& program) {
   if (program.host == nullptr) return;
-  for (const char* const name : real::kRecordFiles) {
+  for (const char* const name : records::kRecordFiles) {
     struct stat facts {};
     if (::fstatat(sdk_folder.get(), name, &facts, AT_SYMLINK_NOFOLLOW) != 0 ||
         !S_ISREG(facts.st_mode) || facts.st_blocks == 0)
@@ -68,7 +68,7 @@ void take_from_sdk_folder(Program& program) {
 }
 
 bool names_records(const Program& program, const fs::path& path) {
-  if (std::ranges::count(real::kRecordFiles, path.filename().string()) == 0) return false;
+  if (std::ranges::count(records::kRecordFiles, path.filename().string()) == 0) return false;
   std::error_code missing;
   const fs::path folder = fs::weakly_canonical(path.parent_path(), missing);
   return folder == kSdkFolder || (program.host == nullptr && folder == kRecordsFolderOfNode);
@@ -107,7 +107,7 @@ void create_sdk_folder() {
   fs::permissions(kSdkFolder, fs::perms::all);
   sdk_folder = Descriptor(::open(kSdkFolder, O_PATH | O_CLOEXEC));
   require_of_machine(sdk_folder.get() >= 0, std::string("open ") + kSdkFolder);
-  for (const char* name : real::kRecordFiles)
+  for (const char* name : records::kRecordFiles)
     create_sdk_file(fs::path(kSdkFolder) / name, "", 0666);
   for (const char* path : {kSdkLibraryPath, kStopFaultsPath})
     create_sdk_file(path, sdk_image(), 0555);
@@ -156,4 +156,4 @@ void take_all_records(Program& program) {
   take_from_sdk_folder(program);
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -9,7 +9,7 @@
 // reads the bytes and erases them, so it needs no offset, and the files take no memory.
 //
 // Invariant: the bytes of a file are taken before the next call that stops can destroy them.
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // Creates kSdkFolder with its files. REQUIRES: kHostsFolder is mounted.
 void create_sdk_folder();
@@ -23,4 +23,4 @@ void take_records(Program& program);
 // unfinished ones of closed files. Call it at the end of a process and of a step.
 void take_all_records(Program& program);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -125,7 +125,7 @@ plumbline_sdk_code:
 )");
 extern "C" const char plumbline_sdk_code[512];
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 struct SdkFunction {
@@ -207,4 +207,4 @@ std::string sdk_image() {
   return {reinterpret_cast<const char*>(&image), sizeof image};
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -15,7 +15,7 @@
 #include "sim/linux/protocol/lines.h"
 #include "sim/linux/supervisor/linux_numbers.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 FileKind classify(const std::string& path, const struct stat& file) {
@@ -123,4 +123,4 @@ void StandardStreams::add_output(std::string_view bytes) {
   }
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -16,7 +16,7 @@
 #include "sim/linux/records/record_splitter.h"
 #include "sim/linux/supervisor/descriptor.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 using CommandId = std::uint64_t;  // a Maelstrom node has only the command 0
 
@@ -43,7 +43,7 @@ struct OpenFile {
 
 struct RecordStream {
   Descriptor file;  // the supervisor's own open
-  real::RecordSplitter splitter = {};
+  records::RecordSplitter splitter = {};
 };
 
 // A command's stdin, stdout and stderr. All are pipes, so that the program can poll and duplicate
@@ -90,11 +90,11 @@ class Streams {
 
   std::map<CommandId, StandardStreams> standard;
   std::list<RecordStream> records;
-  real::RecordSplitter records_in_folder;
+  records::RecordSplitter records_in_folder;
 
  private:
   mutable std::map<std::pair<pid_t, int>, OpenFile> known_;
   std::map<std::pair<pid_t, int>, std::shared_ptr<Descriptor>> copies_;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -14,7 +14,7 @@
 #include "sim/linux/threads/program.h"
 #endif
 
-namespace plumbline::programs {
+namespace plumbline::supervisor {
 
 int supervise([[maybe_unused]] const std::vector<std::string>& command,
               [[maybe_unused]] std::chrono::milliseconds hang_after) {
@@ -77,4 +77,4 @@ int supervise_hosts() {
 #endif
 }
 
-}  // namespace plumbline::programs
+}  // namespace plumbline::supervisor

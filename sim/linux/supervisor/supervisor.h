@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace plumbline::programs {
+namespace plumbline::supervisor {
 
 // Runs an unchanged Maelstrom node deterministically, and speaks the lockstep protocol for it on
 // stdin, stdout and stderr. A step that takes more CPU time than `hang_after` is a hang.
@@ -19,4 +19,4 @@ inline constexpr std::string_view kSuperviseHostsCommand = "supervise-hosts";
 // The same for all commands of all hosts of a run. Its stdin is a socket for host_protocol.h.
 int supervise_hosts();
 
-}  // namespace plumbline::programs
+}  // namespace plumbline::supervisor

@@ -21,7 +21,7 @@
 #include "nodes/base/assert.h"
 #include "sim/linux/protocol/lines.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // Results that only the kernel and a tracer see.
@@ -300,4 +300,4 @@ std::string Tracee::path_of(int descriptor) const {
   return fmt::format("/proc/{}/fd/{}", tid_, descriptor);
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -12,7 +12,7 @@
 
 #include "sim/linux/supervisor/children.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 using Word = std::uint64_t;
 
@@ -148,4 +148,4 @@ class Tracee {
   bool may_have_interrupt_ = false;  // that came too late, and would stop the thread once more
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -9,7 +9,7 @@
 #include "sim/linux/protocol/lines.h"
 #include "sim/linux/threads/clock_page.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 static_assert(sizeof(ClockValues) <= kPageBytes);
 
@@ -60,4 +60,4 @@ void ClockPage::count_reads(Scheduler& scheduler) {
   while (scheduler.reads_left() > std::max(values_->reads_left, 0L)) scheduler.read_clock();
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -8,7 +8,7 @@
 #include "sim/linux/threads/scheduler.h"
 #include "sim/linux/threads/vdso.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 inline constexpr Nanos kSecond = 1'000'000'000;
 inline constexpr Nanos kTick = kSecond / 100;  // of times() and /proc
@@ -65,4 +65,4 @@ class ClockPage {
   Word read_clocks_ = 0;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

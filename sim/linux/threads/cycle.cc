@@ -10,7 +10,7 @@
 #include <tuple>
 #include <utility>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr Word kTrapFlag = 1 << 8;
@@ -184,4 +184,4 @@ std::optional<Cycle> Stepper::find_cycle(std::size_t steps) {
   return std::nullopt;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -8,7 +8,7 @@
 #include "sim/linux/supervisor/tracee.h"
 #include "sim/linux/threads/operands.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // One round of a loop, after which all registers of the thread and all memory that it uses are as
 // before. The thread repeats this round until something else changes that memory.
@@ -50,4 +50,4 @@ class Stepper {
   bool may_step_;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

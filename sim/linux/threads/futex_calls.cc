@@ -14,7 +14,7 @@
 #include "nodes/base/hash.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // As in the kernel, a wake with FUTEX_PRIVATE_FLAG does not reach a wait without it.
@@ -133,4 +133,4 @@ bool handle_futex_call(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

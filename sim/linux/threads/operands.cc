@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 using Word = std::uint64_t;
@@ -158,4 +158,4 @@ std::optional<Operands> operands_of(const Code& code, const user_regs_struct& re
   return operands;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

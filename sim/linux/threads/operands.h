@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // An instruction has at most 15 bytes. The rest lets the decoder read on after wrong prefixes.
 using Code = std::array<std::uint8_t, 32>;
@@ -31,4 +31,4 @@ struct Operands {
 // call has, and for one that would show the trap flag of a single step to the program.
 std::optional<Operands> operands_of(const Code& code, const user_regs_struct& registers);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -3,7 +3,7 @@
 #include "nodes/base/hash.h"
 #include "sim/linux/threads/pace.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 std::uint64_t Pace::draw_once(std::string_view purpose) const {
   return combine(mix(seed_), hash_name(purpose));
@@ -35,4 +35,4 @@ std::size_t Pace::choose_thread(Nanos now, std::size_t count) {
   return count == 1 ? 0 : draw_below("thread", now, static_cast<Nanos>(count));
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

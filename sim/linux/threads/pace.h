@@ -5,7 +5,7 @@
 #include <map>
 #include <string_view>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 using Nanos = std::int64_t;
 
@@ -40,4 +40,4 @@ class Pace {
   Nanos next_hold_ = 0;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

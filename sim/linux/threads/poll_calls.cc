@@ -10,7 +10,7 @@
 #include "sim/linux/supervisor/host.h"
 #include "sim/linux/supervisor/linux_numbers.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr int kEventsMax = 4096;
@@ -182,4 +182,4 @@ bool handle_poll_call(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

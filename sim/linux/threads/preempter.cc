@@ -10,7 +10,7 @@
 #include "sim/linux/threads/spin.h"
 #include "sim/linux/threads/walker.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // Most calls are made by the same few functions of a library. The depth of the stack tells their
@@ -57,4 +57,4 @@ void Preempter::preempt(Program& program, Thread& thread, const Walk& walk) {
   thread.sequel = walk.sequel();
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

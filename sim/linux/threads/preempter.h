@@ -7,7 +7,7 @@
 #include "sim/linux/protocol/preemption/preemption.h"
 #include "sim/linux/threads/preemption_plan.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 class Program;
 struct Thread;
@@ -44,4 +44,4 @@ class Preempter {
   std::vector<sim::Preemption> preemptions_;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

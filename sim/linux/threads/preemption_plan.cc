@@ -6,7 +6,7 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 std::uint64_t Walk::draw(const char* purpose, std::uint64_t bound) const {
   return combine(key_, hash_name(purpose)) % bound;
@@ -90,4 +90,4 @@ bool PreemptionPlan::is_spared(const Walk& walk) const {
   return std::ranges::count(order_.spared, walk.id()) > 0;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

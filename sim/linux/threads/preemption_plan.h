@@ -8,7 +8,7 @@
 #include "sim/linux/protocol/preemption/preemption.h"
 #include "sim/linux/threads/pace.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // A walk leads a thread from a site to the instruction at which it is preempted. A site is a place
 // to which a system call returns.
@@ -85,4 +85,4 @@ class PreemptionPlan {
   std::map<std::uint64_t, Site> sites_;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -14,7 +14,7 @@
 #include "nodes/base/assert.h"
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 void exit_thread(Program& program, Thread& thread) {
@@ -150,4 +150,4 @@ bool handle_process_call(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -27,7 +27,7 @@
 #include "sim/linux/supervisor/launch.h"
 #include "sim/linux/supervisor/record_streams.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // Linux has no ids this large, so an id of the program never names a real process.
@@ -54,8 +54,8 @@ Program::Program(const std::vector<std::string>& command, const Step& init, Chil
   boot_id = combine(hash_name(init.dest), init.boot);
   scheduler.set_seed(combine(salt_, init.seed.value_or(0)));
   if (init.is_straced) strace.emplace(scheduler, /*is_on_host=*/false);
-  const std::vector<std::string> variables =
-      real::overridden(program_environment(), real::variables_for_records(kRecordsFolderOfNode));
+  const std::vector<std::string> variables = inputs::overridden(
+      program_environment(), records::variables_for_records(kRecordsFolderOfNode));
   start_command(0, {command, variables}, scheduler.draw());
   scheduler.advance_to(init.now_ns);
   if (init.is_timed) scheduler.let_work_take_time();
@@ -460,4 +460,4 @@ Nanos Program::cpu_time_of(ThreadId process) const {
   return sum;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -23,7 +23,7 @@
 #include "sim/linux/threads/spin.h"
 #include "sim/linux/threads/watches.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 class CoreDumper;
 struct Host;
@@ -236,4 +236,4 @@ class Program {
   std::map<ThreadId, int> death_signals_;  // that are due, by process
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

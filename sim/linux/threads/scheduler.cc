@@ -5,7 +5,7 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 bool matches(const Event& one, const Event& other) {
@@ -252,4 +252,4 @@ void Scheduler::suspend(const Waiter& waiter) {
   yield();
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

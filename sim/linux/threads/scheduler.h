@@ -11,7 +11,7 @@
 
 #include "sim/linux/threads/pace.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 using ThreadId = int;  // the number that the program sees, not the kernel's
 
@@ -210,4 +210,4 @@ class Scheduler {
   bool have_files_changed_ = false;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

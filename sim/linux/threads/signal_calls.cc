@@ -9,7 +9,7 @@
 
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 bool changes_pause(const Program& program, int signal) {
@@ -134,4 +134,4 @@ bool handle_signal_call(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

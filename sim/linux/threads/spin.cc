@@ -13,7 +13,7 @@
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/threads/program.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 // A step takes about 20 µs. So the first search for a cycle is short. Each further one makes twice
@@ -205,4 +205,4 @@ void check_for_deadlock(const Program& program) {
   check_scope(program, {}, program.scheduler.now());
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -8,7 +8,7 @@
 #include "sim/linux/threads/cycle.h"
 #include "sim/linux/threads/scheduler.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 class Program;
 struct Thread;
@@ -66,4 +66,4 @@ void wake_spinning_threads(Program& program);
 // Throws if the threads spin or wait for each other, so that no timer or input can help them.
 void check_for_deadlock(const Program& program);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -6,7 +6,7 @@
 
 #include "sim/linux/supervisor/calls.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr Nanos kSecondsMax = 8'000'000'000;  // a time of centuries means no deadline
@@ -134,4 +134,4 @@ bool handle_time_call(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -98,7 +98,7 @@ plumbline_vdso_code:
 )");
 extern "C" const char plumbline_vdso_code[384];
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr std::string_view kFunctions[] = {"__vdso_clock_gettime", "__vdso_gettimeofday",
@@ -173,4 +173,4 @@ std::string vdso_image() {
   return {reinterpret_cast<const char*>(&image), sizeof image};
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <string>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 inline constexpr std::size_t kPageBytes = 4096;
 
@@ -22,4 +22,4 @@ struct ClockValues {
 // A shared library of less than a page, with the functions and the version of the kernel's vDSO.
 std::string vdso_image();
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

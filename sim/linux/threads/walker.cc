@@ -21,7 +21,7 @@
 #include "sim/linux/threads/cycle.h"
 #include "sim/linux/threads/spin.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr int kStepsOfBreakpoint = 2;  // to set and to clear one
@@ -236,4 +236,4 @@ WalkEnd take_walk(Program& program, Thread& thread, const Walk& walk, std::set<W
   return Walker(program, thread, vain_leaps).take(walk);
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -6,7 +6,7 @@
 #include "sim/linux/threads/preemption_plan.h"
 #include "sim/linux/threads/program.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 struct WalkEnd {
   enum Kind {
@@ -28,4 +28,4 @@ bool can_walk(const Thread& thread);
 // REQUIRES: can_walk(thread), and no signal is to be delivered.
 WalkEnd take_walk(Program& program, Thread& thread, const Walk& walk, std::set<Word>& vain_leaps);
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

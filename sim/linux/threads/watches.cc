@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 void Watches::add(ThreadId thread, std::shared_ptr<Descriptor> copy, short events) {
   watches_.push_back({thread, std::move(copy), events});
@@ -32,4 +32,4 @@ void Watches::wake_ready(Scheduler& scheduler) {
   for (const ThreadId thread : ready) wake(scheduler, thread);
 }
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

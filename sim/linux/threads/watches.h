@@ -8,7 +8,7 @@
 #include "sim/linux/supervisor/descriptor.h"
 #include "sim/linux/threads/scheduler.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 
 // The files for which the threads of a host wait. The supervisor polls copies of their descriptors,
 // which is much cheaper than to let each thread try its call again.
@@ -30,4 +30,4 @@ class Watches {
   std::vector<Watch> watches_;
 };
 
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

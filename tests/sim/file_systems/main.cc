@@ -184,8 +184,8 @@ int run(const std::map<std::string, int>& flags, const Calls& given) {
 
 int main(int argc, char** argv) try {
   using namespace plumbline::oracle;
-  if (argc > 1 && argv[1] == plumbline::programs::kSuperviseHostsCommand)
-    return plumbline::programs::supervise_hosts();
+  if (argc > 1 && argv[1] == plumbline::supervisor::kSuperviseHostsCommand)
+    return plumbline::supervisor::supervise_hosts();
   if (argc == 4 && argv[1] == kPerformCommand)
     return perform_on_host(argv[2], split_calls(argv[3]));
   std::map<std::string, int> flags = {

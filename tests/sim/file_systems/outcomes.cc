@@ -56,7 +56,7 @@ std::optional<std::int64_t> add_model_run(const Calls& calls, std::optional<std:
   simulation.add_node(kServer, "n1", [&](World& world) { return (*all)->boot(world); });
   simulation.start(kServer);
   const auto print = [&](std::string_view text) { printed += text; };
-  const std::string data = programs::supervisor::folder_of_host(kServer.value) + "/data";
+  const std::string data = supervisor::folder_of_host(kServer.value) + "/data";
   const auto process =
       static_cast<hosts::Host*>(simulation.node(kServer))
           ->launch({.command = {fs::read_symlink("/proc/self/exe"), std::string(kPerformCommand),

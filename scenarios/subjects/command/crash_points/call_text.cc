@@ -39,9 +39,9 @@ std::string shown_path(const std::string& path, const std::string& folder) {
                                        {"changes" + folder, "."},
                                        {"changes", ""}}) {
     if ((path + "/").starts_with(on_disk + "/"))
-      return shown + real::masked(path.substr(on_disk.size()));
+      return shown + inputs::masked(path.substr(on_disk.size()));
   }
-  return real::masked(path);
+  return inputs::masked(path);
 }
 
 const char* name_of(Kind kind) {

@@ -59,9 +59,10 @@ std::string name_of_event(const Record& record) {
 Record masked_record(Record record) {
   if (auto* const assertion = std::get_if<Assertion>(&record)) {
     for (std::string* const text : {&assertion->id, &assertion->location, &assertion->details})
-      *text = real::masked(*text);
+      *text = inputs::masked(*text);
   }
-  if (auto* const event = std::get_if<OtherEvent>(&record)) event->name = real::masked(event->name);
+  if (auto* const event = std::get_if<OtherEvent>(&record))
+    event->name = inputs::masked(event->name);
   return record;
 }
 
@@ -69,7 +70,7 @@ Record masked_record(Record record) {
 
 Record Tally::take(NodeId host, std::string_view line) {
   Record record = masked_record(parse_record(line));
-  const std::uint64_t hash = hash_bytes(real::masked(line));
+  const std::uint64_t hash = hash_bytes(inputs::masked(line));
   const std::string name = simulation_->name(host);
   if (const auto* const assertion = std::get_if<Assertion>(&record)) {
     if (count(name, *assertion, hash))
@@ -93,7 +94,7 @@ void Tally::note_other_record(const std::string& host, const Record& record,
   if (name_of_event(record) == "antithesis_sdk") expect_catalog(host, "uses an SDK");
   if (const auto* const malformed = std::get_if<Malformed>(&record)) {
     note_doubt(host + " wrote a malformed record: " + malformed->problem + "; the line is: " +
-                   reports::plain(reports::shortened(real::masked(line), kShownLettersMax)),
+                   reports::plain(reports::shortened(inputs::masked(line), kShownLettersMax)),
                may_be_failure(line));
   }
 }

@@ -48,7 +48,8 @@ void order_cores(scenarios::RunRequest& request, CoreOrder order) {
   const fs::path folder = fs::absolute(order.folder, error);
   const fs::path canonical = fs::weakly_canonical(folder, error);
   order.folder = error ? folder : canonical;
-  order.view = real::view_of(request.scenario.program->folder, request.scenario.program->shown_as);
+  order.view =
+      inputs::view_of(request.scenario.program->folder, request.scenario.program->shown_as);
   request.before_start = [order, earlier = request.before_start](scenarios::SimRun& run) {
     if (earlier) earlier(run);
     inspectable_of(run).order_cores(order);

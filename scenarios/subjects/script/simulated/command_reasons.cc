@@ -45,11 +45,11 @@ std::map<std::string, std::string> files_in(const std::string& folder) {
 }  // namespace
 
 std::string cause_of(const test_results::FailedTest& test) {
-  return scenarios::bounded_word(reports::plain(real::masked(test.name)));
+  return scenarios::bounded_word(reports::plain(inputs::masked(test.name)));
 }
 
 std::string sentence_of(const test_results::FailedTest& test) {
-  std::istringstream words(real::masked(test.message).substr(0, kTestMessageBytesMax));
+  std::istringstream words(inputs::masked(test.message).substr(0, kTestMessageBytesMax));
   std::string message;
   for (std::string word; words >> word;) {
     const bool repeats_place = message.empty() && !test.place.empty() && word.ends_with(test.place);
@@ -58,18 +58,18 @@ std::string sentence_of(const test_results::FailedTest& test) {
   const auto shown = [](const std::string& text) {
     return reports::plain(reports::shortened(text, kTestMessageLettersMax));
   };
-  return shown(real::masked(test.name)) + " fails" +
-         (test.place.empty() ? "" : " at " + shown(real::masked(test.place))) + shown(message);
+  return shown(inputs::masked(test.name)) + " fails" +
+         (test.place.empty() ? "" : " at " + shown(inputs::masked(test.place))) + shown(message);
 }
 
 void ask_for_reports(const std::string& log, const std::vector<std::string>& inherited,
                      harness::ChildOptions& program) {
   const std::vector<std::string> given = program.inherits_environment
-                                             ? real::overridden(inherited, program.environment)
+                                             ? inputs::overridden(inherited, program.environment)
                                              : program.environment;
   for (std::string& one : test_results::variables_for_reports(folder_of_reports(log), given)) {
     std::erase_if(program.environment, [&](const std::string& old) {
-      return real::name_of_variable(old) == real::name_of_variable(one);
+      return inputs::name_of_variable(old) == inputs::name_of_variable(one);
     });
     program.environment.push_back(std::move(one));
   }

@@ -152,7 +152,7 @@ void HostCommands::add_output(NodeId host, const std::string& log, std::string_v
   std::istringstream lines(masks_[log].append(bytes, text));
   if (!log.ends_with(".log") || !booted_.contains(host)) return;
   for (std::string line; std::getline(lines, line);) {
-    log_text(booted_.at(host)->world, real::masked(line));
+    log_text(booted_.at(host)->world, inputs::masked(line));
     if (take_line_) take_line_(host, log, line);
   }
 }

@@ -69,7 +69,7 @@ class HostCommands final : public harness::Commands {
   std::map<NodeId, Booted*> booted_;
   std::map<std::string, std::string> logs_;
   std::map<std::string, frames::Stack> crashes_;
-  std::map<std::string, real::LogMask> masks_;
+  std::map<std::string, inputs::LogMask> masks_;
 };
 
 }  // namespace plumbline::servers

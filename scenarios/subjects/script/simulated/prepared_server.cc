@@ -68,7 +68,7 @@ class Errands {
 };
 
 // The log has both outputs, so errors go there only after a failure.
-Result<std::string> output_on_host(hosts::Options options, real::Inputs* inputs,
+Result<std::string> output_on_host(hosts::Options options, inputs::Inputs* inputs,
                                    const std::string& commands) {
   const NodeId node(1);
   const harness::ChildOptions errand{
@@ -79,12 +79,12 @@ Result<std::string> output_on_host(hosts::Options options, real::Inputs* inputs,
       .output = "inspection"};
   options.servers = 1;
   // The output has the declarations of the script, which must stay as they are.
-  const real::Secrets secrets = std::exchange(options.secrets, {});
+  const inputs::Secrets secrets = std::exchange(options.secrets, {});
   Errands errands;
   const Status ran = errands.run(std::move(options), {{node, errand}}, seconds(60));
-  real::use_secrets(secrets);
+  inputs::use_secrets(secrets);
   if (!ran) {
-    const programs::MachineNeed& machine = hosts::probe_hosts();
+    const supervisor::MachineNeed& machine = hosts::probe_hosts();
     return Error{Errc::kUnsupported,
                  "cannot run: " + (machine.is_met ? ran.error().detail : machine.remedy)};
   }
@@ -121,15 +121,15 @@ Result<std::string> script_for_launch(std::string line,
 
 // An error may quote a value of the file, or what Compose has printed.
 Error with_masked_quotes(const Error& error) {
-  return {error.code, real::masked_quotes(error.detail)};
+  return {error.code, inputs::masked_quotes(error.detail)};
 }
 
 Status read_compose_file(PreparedServer& server, const std::string& shown_path,
                          const std::vector<std::string>& variables) {
   const std::string path = server.hosts.view.real_path(shown_path);
   const auto add_secrets = [&](std::vector<std::string> more) {
-    real::use_secrets(server.hosts.secrets = server.hosts.secrets.with(std::move(more)));
-    real::add_variables({}, server.hosts.secrets, server.inputs);
+    inputs::use_secrets(server.hosts.secrets = server.hosts.secrets.with(std::move(more)));
+    inputs::add_variables({}, server.hosts.secrets, server.inputs);
   };
   add_secrets(compose::secrets_beside(path));
   const Result<std::string> config = compose::read_config(path, variables);
@@ -143,7 +143,7 @@ Status read_compose_file(PreparedServer& server, const std::string& shown_path,
   if (!good) return Error{Errc::kInvalid, path + ": " + good.error().detail};
   harness::Declarations declared = compose::declarations_of(*entries);
   for (const std::string& one : variables) {
-    const std::string name = real::name_of_variable(one);
+    const std::string name = inputs::name_of_variable(one);
     if (std::ranges::count(kLimitsOfContainers, name) > 0)
       good = declared.set(name, one.substr(name.size() + 1));
     if (!good) return Error{Errc::kInvalid, "the environment " + good.error().detail};
@@ -175,14 +175,14 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
   server.hosts = {.servers = scenario.cluster.nodes.low,
                   .folder = program.shown_as.empty() ? program.folder : program.shown_as,
                   .environment = variables_of_runtimes(program),
-                  .view = real::view_of(program.folder, program.shown_as)};
+                  .view = inputs::view_of(program.folder, program.shown_as)};
   for (NodeId node(1); node.value <= server.hosts.servers; ++node.value)
     server.addresses.push_back({node, {harness::host_address(node), kPort}});
   harness::ServerFile::Reading reading{.variables = record_variables(scenario.subject(), program)};
-  real::use_secrets(server.hosts.secrets = programs::secrets_of(program));
+  inputs::use_secrets(server.hosts.secrets = programs::secrets_of(program));
   reading.run = std::bind_front(output_on_host, server.hosts, &server.inputs);
   server.inputs = programs::settings_of(scenario);
-  real::add_variables(reading.variables, server.hosts.secrets, server.inputs);
+  inputs::add_variables(reading.variables, server.hosts.secrets, server.inputs);
   std::erase(reading.needed, "client");  // test commands need none
   if (!has_script_clients(scenario)) {
     reading.needed = {"start"};
@@ -207,7 +207,7 @@ Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
   }
   server.hosts.host_folders = server.file.declared().host_folders;
   for (const std::filesystem::path& file : compose::with_override_file(path)) {
-    if (!reading.text) server.inputs[file.lexically_normal()] = real::hash_input(file);
+    if (!reading.text) server.inputs[file.lexically_normal()] = inputs::hash_input(file);
   }
   if (const Status placed = place_services(server); !placed)
     return with_masked_quotes({Errc::kInvalid, path + " " + placed.error().detail});

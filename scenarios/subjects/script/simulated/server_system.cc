@@ -79,7 +79,7 @@ class Preparations {
   struct Entry {
     std::shared_ptr<PreparedServer> server;
     Status works;
-    real::Inputs inputs = {};
+    inputs::Inputs inputs = {};
   };
 
   Result<Entry> of(Scenario scenario, std::int64_t nodes) {

@@ -46,7 +46,7 @@ Result<harness::ProcessEnd> ServerCluster::run_own_check(const scenarios::Tempor
   for (std::string& word : command.arguments) word = server_->hosts.view.with_real_paths(word);
   // Otherwise it could keep state from one seed to the next.
   command.only_writable_folder = *folder.path();
-  command.environment = real::overridden(command.environment, {"TMPDIR=" + *folder.path()});
+  command.environment = inputs::overridden(command.environment, {"TMPDIR=" + *folder.path()});
   const auto child = harness::ChildProcess::start(command);
   if (!child) return child.error();
   return (*child)->wait();
@@ -119,9 +119,9 @@ void ServerCluster::revise_verdict(RunResult& result) const {
 
 std::map<std::string, std::uint64_t> ServerCluster::inputs() const {
   const sim::OutsideScope outside;
-  real::Inputs all = commands_ ? commands_->hosts().inputs() : real::Inputs();
+  inputs::Inputs all = commands_ ? commands_->hosts().inputs() : inputs::Inputs();
   all.insert(server_->inputs.begin(), server_->inputs.end());
-  return real::named_from(scenario().program->folder, all);
+  return inputs::named_from(scenario().program->folder, all);
 }
 
 void ServerCluster::add_to(scenarios::RunResult& result) const {

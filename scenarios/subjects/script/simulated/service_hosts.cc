@@ -22,8 +22,8 @@ namespace plumbline::servers {
 namespace {
 
 using harness::Service;
-using programs::supervisor::HostLayout;
-using programs::supervisor::Ip;
+using supervisor::HostLayout;
+using supervisor::Ip;
 
 std::string dotted(Ip ip) {
   return fmt::format("{}.{}.{}.{}", ip >> 24, ip >> 16 & 255, ip >> 8 & 255, ip & 255);
@@ -31,7 +31,7 @@ std::string dotted(Ip ip) {
 
 // Those without a fixed address get the free ones beside the first that has one.
 Status assign_addresses(const std::vector<Service>& services, std::vector<HostLayout>& layouts) {
-  std::map<Ip, std::string> owners = {{programs::supervisor::kClientsIp, "the clients"}};
+  std::map<Ip, std::string> owners = {{supervisor::kClientsIp, "the clients"}};
   Ip next = 0;
   for (std::size_t i = 0; i < services.size(); ++i) {
     const Service& service = services[i];
@@ -48,7 +48,7 @@ Status assign_addresses(const std::vector<Service>& services, std::vector<HostLa
     layouts[i].address = ip;
     if (next == 0) next = (ip & ~Ip{255}) + 1;  // that of a gateway
   }
-  if (next == 0) next = programs::supervisor::kSubnet;
+  if (next == 0) next = supervisor::kSubnet;
   for (HostLayout& layout : layouts) {
     while (layout.address == 0) {
       if (!owners.contains(++next)) layout.address = next;
@@ -62,8 +62,8 @@ Status assign_addresses(const std::vector<Service>& services, std::vector<HostLa
 std::uint64_t hash_of(const Service& service) {
   std::uint64_t hash = 0;
   for (const std::string& word : service.container->command)
-    hash = hash_bytes(real::masked(word), hash);
-  for (const std::string& one : service.environment) hash = hash_bytes(real::masked(one), hash);
+    hash = hash_bytes(inputs::masked(word), hash);
+  for (const std::string& one : service.environment) hash = hash_bytes(inputs::masked(one), hash);
   return hash;
 }
 
@@ -72,7 +72,7 @@ Status open_image_of(PreparedServer& server, NodeId node) {
   if (service.image.empty()) return {};
   const std::string here =
       std::filesystem::path(server.file.path()).parent_path().lexically_normal();
-  const real::FolderView& view = server.hosts.view;
+  const inputs::FolderView& view = server.hosts.view;
   const Result<images::Image> image =
       images::open_image(view.with_real_paths(service.image), view.real_path(here));
   if (!image)
@@ -80,9 +80,9 @@ Status open_image_of(PreparedServer& server, NodeId node) {
                                      " an image that cannot be used: " + image.error().detail};
   HostLayout& layout = server.hosts.layouts[node.value - 1];
   layout.image = image->folder;
-  server.inputs[real::kImageInput + service.name] = hash_bytes(image->digest);
+  server.inputs[inputs::kImageInput + service.name] = hash_bytes(image->digest);
   if (service.container) {
-    server.inputs[real::kServiceInput + service.name] = hash_of(service);
+    server.inputs[inputs::kServiceInput + service.name] = hash_of(service);
   } else {
     layout.mounts.push_back({.source = here, .target = here, .is_read_only = true});
     server.file.add_environment(node, image->environment);

@@ -23,11 +23,11 @@ namespace fs = std::filesystem;
 
 constexpr const char* kOwnPrograms = "PLUMBLINE_BIN";
 
-using real::words_in;
+using inputs::words_in;
 
 // Empty for a compiled program, whose libraries name many variables.
 std::string source_in(const fs::path& path) {
-  const std::string text = real::text_of_small_file(path);
+  const std::string text = inputs::text_of_small_file(path);
   return text.starts_with("\177ELF") ? "" : text;
 }
 
@@ -54,7 +54,7 @@ bool is_not_inherited(const std::string& name) {
       "NODE HOST HOSTS HERE DATA PORT OTHER_MEMBERS JOINS WORKLOAD KEYS CLIENT_ID SEED "
       "NODE_RESTARTS",
       "_");
-  return kNames.contains(name) || real::is_of_session(name);
+  return kNames.contains(name) || inputs::is_of_session(name);
 }
 
 }  // namespace
@@ -73,18 +73,18 @@ std::vector<std::string> record_variables(const scenarios::Subject& subject,
   for (const std::string& name : names) {
     const char* const value = std::getenv(name.c_str());
     // A replay has the recorded variables of runtimes, even those that the script names.
-    if (value != nullptr && !is_not_inherited(name) && !real::locates_runtime(name) &&
+    if (value != nullptr && !is_not_inherited(name) && !inputs::locates_runtime(name) &&
         std::ranges::count(server.variables, name + "=" + value) == 0)
       of_shell.push_back(name + "=" + value);
   }
-  const real::OwnFiles own{
+  const inputs::OwnFiles own{
       .text = text,
       .commands = subject.is_shell_line ? command : source_in(path),
       .folder = subject.is_shell_line ? fs::path(program.folder) : path.parent_path()};
-  server.variables = real::overridden(server.variables, real::as_recorded(of_shell, own));
-  std::vector<std::string> all = real::with_values_of_shell(server.variables);
+  server.variables = inputs::overridden(server.variables, inputs::as_recorded(of_shell, own));
+  std::vector<std::string> all = inputs::with_values_of_shell(server.variables);
   if (names.contains(kOwnPrograms) &&
-      std::ranges::count(all, kOwnPrograms, real::name_of_variable) == 0)
+      std::ranges::count(all, kOwnPrograms, inputs::name_of_variable) == 0)
     all.push_back(kOwnPrograms + ("=" + fs::path(harness::this_program()).parent_path().string()));
   return all;
 }
@@ -92,7 +92,7 @@ std::vector<std::string> record_variables(const scenarios::Subject& subject,
 // Scripts are written for root, whose PATH has the folders of servers.
 std::vector<std::string> variables_of_runtimes(const scenarios::ProgramSpec& program) {
   std::vector<std::string> variables = program.variables.empty()
-                                           ? programs::program_environment()
+                                           ? supervisor::program_environment()
                                            : programs::environment_of(program);
   for (std::string& one : variables) {
     if (one.starts_with("PATH=")) one += ":/usr/sbin:/sbin";

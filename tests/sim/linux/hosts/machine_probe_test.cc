@@ -7,7 +7,7 @@
 #include <fstream>
 #include <string>
 
-namespace plumbline::programs {
+namespace plumbline::supervisor {
 namespace {
 
 namespace fs = std::filesystem;
@@ -58,4 +58,4 @@ TEST_F(Settings, AnOldKernelIsNamed) {
 }
 
 }  // namespace
-}  // namespace plumbline::programs
+}  // namespace plumbline::supervisor

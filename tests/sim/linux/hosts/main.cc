@@ -3,8 +3,8 @@
 #include "sim/linux/supervisor/supervisor.h"
 
 int main(int argc, char** argv) {
-  if (argc > 1 && argv[1] == plumbline::programs::kSuperviseHostsCommand)
-    return plumbline::programs::supervise_hosts();
+  if (argc > 1 && argv[1] == plumbline::supervisor::kSuperviseHostsCommand)
+    return plumbline::supervisor::supervise_hosts();
   testing::InitGoogleTest(&argc, argv);
   return RUN_ALL_TESTS();
 }

@@ -12,7 +12,7 @@
 #include "sim/linux/inputs/secrets.h"
 #include "sim/linux/inputs/whole_file.h"
 
-namespace plumbline::real {
+namespace plumbline::inputs {
 namespace {
 
 TEST(FolderView, OnlyWholePathsOfTheFolderMove) {
@@ -116,4 +116,4 @@ TEST(Secrets, ALogIsMaskedAfterEachByte) {
 }
 
 }  // namespace
-}  // namespace plumbline::real
+}  // namespace plumbline::inputs

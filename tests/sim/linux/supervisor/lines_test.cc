@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 TEST(SupervisorLines, MessageLosesOnlyTheMembersOfLockstep) {
@@ -30,4 +30,4 @@ TEST(SupervisorLines, UnfinishedBytesBecomeShortValidJson) {
 }
 
 }  // namespace
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

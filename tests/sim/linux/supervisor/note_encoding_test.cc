@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 struct Bare {};
@@ -36,4 +36,4 @@ TEST(NoteEncoding, ANoteHasOneKindOfOneTopic) {
 }
 
 }  // namespace
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -6,7 +6,7 @@
 #include <map>
 #include <vector>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr Nanos kMillisecond = 1'000'000;
@@ -85,4 +85,4 @@ TEST(PreemptionPlan, AFewWalksGoFar) {
 }
 
 }  // namespace
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

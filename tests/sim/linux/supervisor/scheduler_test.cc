@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 constexpr Event kLock{Event::kFutex, 1, 0x1000};
@@ -196,4 +196,4 @@ TEST(SupervisorPace, SomeSeedsHaveLongHoldsAndAllKeepTheirShare) {
 }
 
 }  // namespace
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor

@@ -25,7 +25,7 @@ constexpr int kUnsupported = 77;
 constexpr int kUnfinished = 124;
 
 hosts::Launch launch_of(int node, bool is_server, const std::string& command) {
-  const std::string folder = programs::supervisor::folder_of_host(node);
+  const std::string folder = supervisor::folder_of_host(node);
   return {.command = {"sh", "-c", (is_server ? "cd $DATA; " : "") + command},
           .environment = {fmt::format("NODE={}", node), fmt::format("HOST=192.0.2.{}", node),
                           "DATA=" + folder + "/data"},
@@ -80,8 +80,8 @@ int run(const std::map<std::string, int>& flags, const std::vector<std::string>&
 }  // namespace plumbline
 
 int main(int argc, char** argv) {
-  if (argc > 1 && argv[1] == plumbline::programs::kSuperviseHostsCommand)
-    return plumbline::programs::supervise_hosts();
+  if (argc > 1 && argv[1] == plumbline::supervisor::kSuperviseHostsCommand)
+    return plumbline::supervisor::supervise_hosts();
   std::map<std::string, int> flags = {
       {"--seed", 1}, {"--seconds", 60}, {"--servers", 3}, {"--summary", 0}, {"--strace", 0}};
   int next = 1;

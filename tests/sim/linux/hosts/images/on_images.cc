@@ -24,7 +24,6 @@ namespace plumbline {
 namespace {
 
 using nlohmann::json;
-namespace supervisor = programs::supervisor;
 
 supervisor::HostLayout layout_of(const json& host, std::uint32_t node) {
   supervisor::HostLayout layout{{"n" + std::to_string(node)}, supervisor::kSubnet + node};
@@ -99,8 +98,8 @@ json carry_out(const json& plan) {
 
 int main(int argc, char** argv) {
   if (argc != 2) return 2;
-  if (argv[1] == plumbline::programs::kSuperviseHostsCommand)
-    return plumbline::programs::supervise_hosts();
+  if (argv[1] == plumbline::supervisor::kSuperviseHostsCommand)
+    return plumbline::supervisor::supervise_hosts();
   if (const auto& need = plumbline::hosts::probe_hosts(); !need.is_met) {
     std::cerr << "this machine cannot boot a host: " << need.remedy << "\n";
     return 1;

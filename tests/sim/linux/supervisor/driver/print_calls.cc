@@ -9,7 +9,7 @@
 
 #include "sim/linux/supervisor/call_table.h"
 
-namespace plumbline::programs::supervisor {
+namespace plumbline::supervisor {
 namespace {
 
 const char* name_of(Handler handler) {
@@ -67,10 +67,10 @@ void print_row(const std::string& call, const std::string& number, const CallRow
 }
 
 }  // namespace
-}  // namespace plumbline::programs::supervisor
+}  // namespace plumbline::supervisor
 
 int main() {
-  using namespace plumbline::programs::supervisor;
+  using namespace plumbline::supervisor;
   std::map<std::string, const CallRow*> by_name;
   for (const CallRow& row : call_rows()) by_name[row.name] = &row;
   fmt::print("## Calls\n\n| call | number | `--server` | `--bin` |\n|---|--:|---|---|\n");

@@ -7,6 +7,6 @@
 
 int main(int argc, char** argv) {
   if (argc < 3) return 2;
-  return plumbline::programs::supervise({argv + 2, argv + argc},
-                                        std::chrono::milliseconds(std::stoi(argv[1])));
+  return plumbline::supervisor::supervise({argv + 2, argv + argc},
+                                          std::chrono::milliseconds(std::stoi(argv[1])));
 }

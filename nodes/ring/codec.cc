@@ -248,7 +248,6 @@ Bytes encode(const Message& message) {
   out.set_fence(message.report.fence);
   out.set_synced(message.report.synced);
   if (message.report.digest) out.set_digest(*message.report.digest);
-  if (message.report.protocol < 2) return out.SerializeAsString();
   out.set_protocol(message.report.protocol);
   if (message.clock) out.set_clock(message.clock->ns);
   out.set_full(message.full);
@@ -278,7 +277,7 @@ std::optional<Message> decode_message(BytesView bytes) {
   message.report.is_back = in.is_back();
   message.report.is_restored = in.is_restored();
   if (in.has_digest()) message.report.digest = in.digest();
-  message.report.protocol = std::max(in.protocol(), 1U);
+  message.report.protocol = in.protocol();
   if (in.has_clock()) message.clock = WallTime{in.clock()};
   message.full = in.full();
   message.listed = listed_in(in);

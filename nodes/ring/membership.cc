@@ -494,7 +494,7 @@ void Membership::adopt(Yield& yield, const View& view) {
     // The union of the disks and the later record do not depend on the order in which views arrive.
     // So all nodes reach the same view, and the same stamp.
     own.disks.insert(view.disks.begin(), view.disks.end());
-    // A node of protocol 1 stores and sends a record without its protocol.
+    // A directory of release 0.2.0 may hold the record without its protocol.
     const auto rank = [](const Record& record) { return std::pair(record.epoch, record.protocol); };
     if (rank(view.record) > rank(own.record)) {
       if (view.record.protocol > own.record.protocol) world_.trace.reached(kProtocolRaised);

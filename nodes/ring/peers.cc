@@ -79,7 +79,7 @@ void Peers::run(Yield& yield) {
   }
 }
 
-// Under protocol 1 a node may still run a release that does not keep its past.
+// The nodes of a ring look for old copies only from protocol 2 on.
 void Peers::watch_members() {
   witness_.watch(local_.record().protocol >= 2 ? local_.record().nodes() : std::set<NodeId>());
 }

@@ -66,7 +66,6 @@ void RingAudit::check_date(NodeId node, const ring::Entry& entry) {
   latest_version_time_ = std::max(latest_version_time_, time);
   if (!is_from_clock || options_.copies == 1 || cluster_.scenario().option("discovery") != 0)
     return;
-  if (cluster_.scenario().option("old_starts") != 0) return;  // protocol 1 sends no clocks
   Running& running = running_.at(node);
   std::vector<WallTime> others;
   for (const hash_ring::Member& member : options_.founders) {

@@ -134,7 +134,7 @@ TEST_F(RingMistakes, ProtocolBeginsThroughTheDiscovery) {
   EXPECT_EQ(record_.protocol, 2U);
 }
 
-TEST_F(RingMistakes, EarlierReleaseIsIgnoredUntilItIsUpgraded) {
+TEST_F(RingMistakes, EarlierProtocolIsIgnoredUntilItIsUpgraded) {
   start();
   write("k", "v");
   wipe(3);

@@ -70,18 +70,13 @@ void Attendance::set_receiver(Receiver receiver) {
 
 bool Attendance::admit(NodeId from, BytesView& payload) {
   const std::optional<witness::Stamp> stamp = take_stamp(payload);
+  if (!stamp) return false;
   // The members of another store may call this address.
   const raft::GroupIdentity joined = options().joined_store;
-  const raft::GroupIdentity senders = stamp ? stamp->identity : raft::GroupIdentity();
+  const raft::GroupIdentity senders = stamp->identity;
   if (joined && !group_->identity() && senders != joined && (senders || !payload.empty()))
     return false;
-  if (founding_) {
-    if (stamp) {
-      founding_->receive(from, *stamp);
-    } else {
-      founding_->receive_unstamped(from);
-    }
-  }
+  if (founding_) founding_->receive(from, *stamp);
   // A store has no claim on a member that it has removed, whose address may now be a founder's.
   if (senders && !stamp->seat && !group_->identity() && !options().join && options().greeted)
     return false;
@@ -90,13 +85,11 @@ bool Attendance::admit(NodeId from, BytesView& payload) {
     const std::optional<PeerMessage> message = decode_peer(payload);
     if (!message || message->group != options().group) payload = {};
   }
-  const Verdict verdict =
-      stamp ? witness_->receive(from, *stamp, local()) : witness_->receive_unstamped(from);
+  const Verdict verdict = witness_->receive(from, *stamp, local());
   heard_.set();
-  if (stamp && stamp->asks) send_stamp(from, /*asks=*/false);
+  if (stamp->asks) send_stamp(from, /*asks=*/false);
   const std::uint32_t needed = group_->core()->configuration().protocol;
-  if ((stamp ? stamp->protocol : raft::kFirstProtocol) < needed &&
-      told_outdated_.insert(from).second) {
+  if (stamp->protocol < needed && told_outdated_.insert(from).second) {
     notice("cannot work with node " + std::to_string(from.value) + ": it lacks protocol " +
            std::to_string(needed) + ", which the store uses; upgrade its program");
   }

@@ -19,7 +19,7 @@ namespace plumbline::replica {
 
 // Whether a node may take part in its groups, and as which replica: the shell of
 // nodes/raft/witness. It is the Transport of all groups of the node, so no message passes without a
-// stamp.
+// stamp. Only a store whose logs are all in memory has no past to check, and uses no stamps.
 class Attendance : public Transport {
  public:
   Attendance(HeldSpace& disk, NodeLog& log);
@@ -87,7 +87,6 @@ class Attendance : public Transport {
   void notice(const std::string& text) const;
 
   // attendance_start.cc
-  bool is_active() const;
   void prepare_founding();
   Status set_data_aside(Yield& yield);
   Status hold_space_of(Yield& yield, std::vector<std::string> names);

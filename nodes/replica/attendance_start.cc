@@ -45,10 +45,6 @@ bool is_of_replica(const std::string& name, const ReplicaOptions& options) {
 
 }  // namespace
 
-bool Attendance::is_active() const {
-  return options().protocol > raft::kFirstProtocol && log_.is_on_disk();
-}
-
 bool Attendance::halt(const std::string& reason) {
   world_.tasks.halt(reason);
   return false;
@@ -56,7 +52,7 @@ bool Attendance::halt(const std::string& reason) {
 
 bool Attendance::open(Yield& yield, Group& first) {
   group_ = &first;
-  if (!is_active()) return true;
+  if (!log_.is_on_disk()) return true;
   disk_.resume(yield);
   const auto stored = read_member_file(yield, world_.disk);
   if (!stored)
@@ -145,7 +141,7 @@ void Attendance::store_and_restart(Yield& yield, const std::string& reason) {
 }
 
 void Attendance::identify(const GroupLog& found) {
-  if (!is_active()) return;
+  if (!log_.is_on_disk()) return;
   const bool has_file = static_cast<bool>(past_.replica);
   if (!has_file)
     past_ = {.replica = options().self, .is_inherited = found.last_index() > LogIndex(2)};
@@ -173,7 +169,7 @@ void Attendance::prepare_founding() {
 }
 
 bool Attendance::record_start(Yield& yield) {
-  if (!is_active()) return true;
+  if (!log_.is_on_disk()) return true;
   const std::uint64_t random = world_.random.bits(Key("replica.start"));
   witness::Past next = past_;
   next.add_start(static_cast<std::uint32_t>(random), log_.records_synced());

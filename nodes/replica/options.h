@@ -118,7 +118,7 @@ struct ReplicaOptions {
   ServeHttp serve_http;
   // Node: the same for clients that come to one of the other addresses. Absent: serve_http.
   ServeHttp serve_other_http;
-  // Node: the latest protocol that it announces. With the first, it behaves as release 1ec4098.
+  // Node: the latest protocol that it announces. The simulator lowers it to test upgrades.
   std::uint32_t protocol = kLatestProtocol;
   // Node: when its replica has forgotten something, it returns as a new replica. Otherwise it
   // halts.

@@ -8,7 +8,7 @@
 namespace plumbline::replica {
 
 // The stamp, and then `message`, which is a wire::PeerMessage or empty. Together they are again a
-// wire::PeerMessage, which a node without stamps can read.
+// wire::PeerMessage.
 Bytes put_stamp(const witness::Stamp& stamp, BytesView message);
 
 // Removes the stamp from the beginning of `payload`. Nothing if it has none.

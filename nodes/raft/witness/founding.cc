@@ -14,11 +14,6 @@ void Founding::receive(NodeId from, const Stamp& stamp) {
   }
 }
 
-void Founding::receive_unstamped(NodeId from) {
-  has_store_[from] = false;
-  is_late_ = is_late_ || !options_.others.empty();
-}
-
 std::set<NodeId> Founding::awaited(const std::set<NodeId>& greeted) const {
   std::set<NodeId> nodes = options_.others;
   std::erase_if(nodes,

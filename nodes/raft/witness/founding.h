@@ -27,8 +27,6 @@ class Founding {
   explicit Founding(Options options) : options_(std::move(options)) {}
 
   void receive(NodeId from, const Stamp& stamp);
-  // A node with only the first protocol answers no stamp, so its first message must do.
-  void receive_unstamped(NodeId from);
   void confirm() { is_confirmed_ = true; }
 
   // The nodes whose answer is needed. `greeted`: see ReplicaOptions.

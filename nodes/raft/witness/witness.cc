@@ -116,13 +116,6 @@ Verdict Witness::receive(NodeId from, const Stamp& stamp, const Local& local) {
   return compares ? compare_claim(peer, stamp.claim, local.core) : Verdict::kDeliver;
 }
 
-Verdict Witness::receive_unstamped(NodeId from) {
-  Peer& peer = peers_[from];
-  peer.protocol = raft::kFirstProtocol;
-  peer.asking = {};
-  return takes_part_ ? Verdict::kDeliver : Verdict::kDrop;
-}
-
 void Witness::give_up() {
   takes_part_ = false;
   past_.stage = Past::Stage::kForgetful;

@@ -77,8 +77,6 @@ class Witness {
 
   Stamp stamp_for(NodeId to, const Local& local);
   Verdict receive(NodeId from, const Stamp& stamp, const Local& local);
-  // The sender has only the first protocol, as a node before its upgrade in a simulation.
-  Verdict receive_unstamped(NodeId from);
   // The node gives up its state (giving_up.h). The caller must then store past(), and restart it.
   void give_up();
   // What this node has to propose now, if it leads. A replica that `is_needed` is not replaced.

@@ -30,8 +30,14 @@ WitnessGroup::WitnessGroup(Number leader, Number old) {
   write(leader, kAll);
   replicate(leader, kAll);
   if (old == 0) return;
-  for (Number number = 1; number + old <= kVictim; ++number) restart(number, true, kAll);
-  if (!node(leader).leads()) campaign(leader, kAll);
+  // The directories come from a release that kept no past, and all nodes have stopped since.
+  for (const Number number : kNumbers) {
+    WitnessNode::Disk disk = node(number).disk();
+    disk.past = {};
+    start(number, std::move(disk), /*upgraded=*/number + old <= kVictim);
+  }
+  for (const Number number : kNumbers) call_roll(number, kAll);
+  campaign(leader, kAll);
   replicate(leader, kAll);
 }
 
@@ -70,7 +76,6 @@ void WitnessGroup::start(Number number, WitnessNode::Disk disk, bool upgraded) {
 }
 
 void WitnessGroup::call_roll(Number number, Nodes reached) {
-  if (!node(number).is_upgraded()) return;
   for (const Number other : kNumbers) {
     if (other != number) edit(number).send_stamp(NodeId(other), /*asks=*/true, network_);
   }
@@ -185,10 +190,10 @@ void WitnessGroup::observe_victim(const Packet& packet) {
     report(kOneDiskPerReplica, kVictim, "runs a replica that has run on a lost disk");
   }
   const WitnessNode& receiver = node(packet.to.value);
-  const std::optional<witness::Stamp>& stamp = packet.stamp;
-  if (stamp && !stamp->returns && stamp->heard_life == receiver.life() &&
-      raft::is_member(receiver.core().configuration(), stamp->own.replica) &&
-      copy_lacks(stamp->own.start, stamp->own.synced)) {
+  const witness::Stamp& stamp = packet.stamp;
+  if (!stamp.returns && stamp.heard_life == receiver.life() &&
+      raft::is_member(receiver.core().configuration(), stamp.own.replica) &&
+      copy_lacks(stamp.own.start, stamp.own.synced)) {
     has_seen_.set(packet.to.value);
   }
 }
@@ -198,11 +203,10 @@ bool WitnessGroup::copy_lacks(raft::Start start, std::uint64_t synced) const {
   return std::pair(start.token, synced) > std::pair(copy_.past.latest().token, copy_.synced);
 }
 
-// Each upgraded node knows that the victim was not empty, and knows the recorded starts of voters.
+// Each node knows that the victim was not empty, and knows the recorded starts of voters.
 WitnessGroup::Nodes WitnessGroup::witnesses() const {
   Nodes all = has_seen_;
   for (Number number = 1; number < kVictim; ++number) {
-    if (!node(number).is_upgraded()) continue;
     if (!copy_.identity && !copy_.past.replica) all.set(number);
     const raft::Configuration& configuration = node(number).core().configuration();
     for (const raft::Seat& seat : configuration.seats) {
@@ -260,7 +264,7 @@ std::uint64_t WitnessGroup::hash() const {
   for (const auto& [entry, in] : committed_) hash = fold_numbers(hash, entry.term.value, in.value);
   for (const auto& [term, leader] : leaders_) hash = fold_numbers(hash, term.value, leader);
   for (const auto& [replica, disk] : disk_of_) hash = fold_numbers(hash, replica.value, disk);
-  return delayed_ ? fold_numbers(hash, delayed_->to.value, hash_of(*delayed_->stamp)) : hash;
+  return delayed_ ? fold_numbers(hash, delayed_->to.value, hash_of(delayed_->stamp)) : hash;
 }
 
 }  // namespace plumbline::model

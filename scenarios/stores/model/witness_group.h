@@ -26,7 +26,7 @@ class WitnessGroup {
   // The node whose disk is copied and lost.
   static constexpr Number kVictim = 3;
 
-  // A settled store, whose last `old` nodes have not been upgraded yet.
+  // A settled store, whose last `old` nodes announce only the first protocol.
   WitnessGroup(Number leader, Number old);
 
   void campaign(Number number, Nodes reached);

@@ -77,7 +77,7 @@ class WitnessState final : public ValueState {
   bool step_pair(Choice& choice, Number from, Number to) {
     const WitnessNode& node = group_->node(from);
     const Nodes reached = Nodes().set(to);
-    const bool may_delay = node.is_upgraded() && (from == kVictim || to == kVictim);
+    const bool may_delay = from == kVictim || to == kVictim;
     if (node.leads() && choice.offer("node % replicates to node %", from, to)) {
       group_->replicate(from, reached);
     } else if (node.leads() && spend(writes_, choice, "node % sends a write to node %", from, to)) {

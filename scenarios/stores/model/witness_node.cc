@@ -32,7 +32,7 @@ raft::Raft::Recovered log_of_founder() {
 }  // namespace
 
 WitnessNode::WitnessNode(NodeId id, Disk disk, std::uint32_t protocol, std::uint32_t life)
-    : id_(id), life_(life) {
+    : id_(id), protocol_(protocol), life_(life) {
   const ReplicaId founder(id.value);
   if (disk.past.stage == Stage::kForgetful) {
     disk = {.past = {.replica = disk.past.replica, .stage = Stage::kReturning}};
@@ -49,7 +49,6 @@ WitnessNode::WitnessNode(NodeId id, Disk disk, std::uint32_t protocol, std::uint
                               .check_quorum = false,
                               .new_identity = kStoreIdentity};
   core_.emplace(options, std::move(disk.log), Instant());
-  if (protocol == raft::kFirstProtocol) return;
   past.add_start(life, synced_);
   witness_.emplace(witness::Witness::Options{protocol, life, founds, kSilence}, past);
 }
@@ -76,8 +75,8 @@ void WitnessNode::drive(const raft::Event& event, Network& network) {
 
 // Only the last node loses its disk, so all later replicas are there.
 void WitnessNode::send(const raft::Message& message, Network& network) {
-  Packet packet{id_, NodeId(std::min(message.to.value, kNodes)), std::nullopt, message};
-  if (witness_) packet.stamp = witness_->stamp_for(packet.to, local(network.now));
+  const NodeId to(std::min(message.to.value, kNodes));
+  Packet packet{id_, to, witness_->stamp_for(to, local(network.now)), message};
   if (packet.to != id_) network.packets.push_back(std::move(packet));
 }
 
@@ -88,14 +87,9 @@ void WitnessNode::send_stamp(NodeId to, bool asks, Network& network) {
 }
 
 WitnessNode::Verdict WitnessNode::receive(const Packet& packet, Network& network) {
-  Verdict verdict = Verdict::kDeliver;
-  if (witness_ && packet.stamp) {
-    verdict = witness_->receive(packet.from, *packet.stamp, local(network.now));
-    if (packet.stamp->asks || verdict == Verdict::kForgotten) {
-      send_stamp(packet.from, /*asks=*/false, network);
-    }
-  } else if (witness_) {
-    verdict = witness_->receive_unstamped(packet.from);
+  const Verdict verdict = witness_->receive(packet.from, packet.stamp, local(network.now));
+  if (packet.stamp.asks || verdict == Verdict::kForgotten) {
+    send_stamp(packet.from, /*asks=*/false, network);
   }
   if (verdict == Verdict::kDeliver && packet.message) {
     if (packet.message->commit > LogIndex(1)) identity_ = kStoreIdentity;
@@ -106,7 +100,6 @@ WitnessNode::Verdict WitnessNode::receive(const Packet& packet, Network& network
 }
 
 void WitnessNode::advance(Network& network) {
-  if (!witness_) return;
   if (const auto change = witness_->next_change(*core_)) drive(*change, network);
 }
 
@@ -115,13 +108,13 @@ WitnessNode::Disk WitnessNode::disk() const {
   for (LogIndex index(1); index <= core_->last_index(); index = index.next()) {
     disk.log.entries.push_back(core_->entry(index));
   }
-  if (witness_) disk.past = witness_->past();
+  disk.past = witness_->past();
   return disk;
 }
 
 std::uint64_t WitnessNode::hash() const {
-  std::uint64_t hash =
-      fold_numbers(hash_of(disk()), life_, takes_part(), core_->role(), core_->commit().value);
+  std::uint64_t hash = fold_numbers(hash_of(disk()), protocol_, life_, takes_part(), core_->role(),
+                                    core_->commit().value);
   if (const raft::Leader* const leader = core_->leading()) {
     for (const raft::Progress& peer : leader->peers) {
       hash = fold_numbers(hash, peer.id.value, peer.pace, peer.probe_sent, peer.match.value,
@@ -129,7 +122,6 @@ std::uint64_t WitnessNode::hash() const {
                           peer.acked_round > 0);
     }
   }
-  if (!witness_) return hash;
   hash = combine(hash, hash_claim(witness::Witness(*witness_).stamp_for(id_, local({})).claim));
   for (const auto& [node, peer] : witness_->peers()) {
     hash = fold_numbers(hash, node.value, peer.life, peer.protocol, hash_mark(peer.latest),

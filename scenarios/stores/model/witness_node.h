@@ -29,7 +29,7 @@ class WitnessNode {
   struct Packet {
     NodeId from;
     NodeId to;
-    std::optional<witness::Stamp> stamp;  // none in the first protocol
+    witness::Stamp stamp;
     std::optional<raft::Message> message;
   };
   struct Network {
@@ -41,18 +41,17 @@ class WitnessNode {
   WitnessNode(NodeId id, Disk disk, std::uint32_t protocol, std::uint32_t life);
 
   void drive(const raft::Event& event, Network& network);
-  // REQUIRES: is_upgraded().
   void send_stamp(NodeId to, bool asks, Network& network);
   Verdict receive(const Packet& packet, Network& network);
 
   const raft::Raft& core() const { return *core_; }
-  bool is_upgraded() const { return witness_.has_value(); }
-  bool takes_part() const { return !witness_ || witness_->takes_part(); }
+  bool is_upgraded() const { return protocol_ == kNewProtocol; }
+  bool takes_part() const { return witness_->takes_part(); }
   bool leads() const { return takes_part() && core_->leading() != nullptr; }
   bool may_campaign() const {
     return takes_part() && !leads() && core_->next_deadline() != Instant::never();
   }
-  bool returns() const { return witness_ && witness_->past().stage == Stage::kReturning; }
+  bool returns() const { return witness_->past().stage == Stage::kReturning; }
   std::uint32_t life() const { return life_; }
   Disk disk() const;
   // Leaves out times and the numbers of rounds, which only grow.
@@ -66,6 +65,7 @@ class WitnessNode {
   void advance(Network& network);
 
   NodeId id_;
+  std::uint32_t protocol_;
   std::uint32_t life_;
   raft::GroupIdentity identity_;
   std::uint64_t synced_ = 0;

@@ -85,8 +85,8 @@ void keep_partition_contract(Scenario& scenario) {
   const bool loses_a_node = first && !changes_a_member(*first);
   if (loses_a_node)
     scenario.options["replicas"] = std::max<std::int64_t>(3, scenario.option("replicas"));
-  // An upgrade costs the vote of a founder without entries (docs/operating/upgrading.md). With
-  // a lost node or disk, that could be a majority.
+  // A member that is lost before its upgrade keeps the store in the first protocol, in which the
+  // planner does not run.
   if (loses_a_node ||
       std::ranges::count(scenario.faults, FaultKind::kWipeAndRejoin, &Fault::kind) != 0)
     scenario.options["upgrade"] = 0;

@@ -6,7 +6,6 @@
 
 #include "nodes/replica/replica.h"
 #include "scenarios/stores/raft/file_owners.h"
-#include "scenarios/stores/raft/replica_system.h"
 #include "sim/disk/disk_state.h"
 
 namespace plumbline::scenarios {
@@ -60,7 +59,7 @@ Finding find_refused_writes(SimCluster& cluster, NodeId node, replica::Group& gr
 }
 
 // The testbed waits for these records before a mistake. So a store must not withhold them.
-Finding find_unrecorded_start(SimCluster& cluster, NodeId node, replica::Group& group) {
+Finding find_unrecorded_start(SimCluster& cluster, NodeId /*node*/, replica::Group& group) {
   const raft::Configuration& members = group.core()->configuration();
   if (group.options().group != GroupId(1) || members.voters.size() < 2 ||
       std::ranges::any_of(cluster.scenario().faults, &Fault::stays))
@@ -71,12 +70,6 @@ Finding find_unrecorded_start(SimCluster& cluster, NodeId node, replica::Group& 
   }
   if (group.protocol() < replica::kLatestProtocol) return "uses an earlier protocol";
   if (group.disk_is_full()) return {};  // find_refused_writes() judges that
-  // A start on a full disk counts as part of the last one, which an earlier release has not noted.
-  const Scenario& scenario = cluster.scenario();
-  const TrueTime start = cluster.excuses().last_start_of(node);
-  if (scenario.options.contains(kUpgrade) && scenario.option(kUpgrade) != 0 &&
-      cluster.excuses().may_lack_space(node, start, cluster.now()))
-    return {};
   const auto seat = std::ranges::find(members.seats, group.options().self, &raft::Seat::id);
   // A node without a seat has been removed.
   return seat == members.seats.end() || seat->start ? Finding() : "has no recorded start";

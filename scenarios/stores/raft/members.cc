@@ -5,7 +5,6 @@
 
 #include "nodes/raft/membership.h"
 #include "scenarios/stores/raft/raft_cluster.h"
-#include "scenarios/stores/raft/replica_system.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -85,8 +84,7 @@ Members RaftCluster::members() const {
     const bool alive =
         identity != identities_.end() && identity->second.replica == id && !disk_was_wiped(node);
     (alive ? members.voters : members.ghosts).push_back(node);
-    // A voter from before the upgrade that has no entry yet cannot tell its disk from an emptied
-    // one, and will give up its vote.
+    // A voter that takes its disk for an emptied one will give up its vote.
     members.settled &= !alive || !identity->second.looks_emptied || may_stay_down(node);
     const replica::Replica* const replica = replica_on(node);
     const bool knows = replica == nullptr || replica->group(replica->options().group)->identity();
@@ -118,15 +116,11 @@ void RaftCluster::renew(NodeId node) {
   empty_disk(node);
   // A node that heals takes the next free id, and cannot know of a spare that waits to be added.
   constexpr std::uint32_t kIdsForHealing = 8;
-  const bool upgrades = scenario().options.contains(kUpgrade) && scenario().option(kUpgrade) != 0;
-  const bool heals = upgrades || std::ranges::any_of(scenario().faults, [](const Fault& fault) {
-                       return family_of(fault.kind) == FaultFamily::kOperator ||
-                              fault.kind == FaultKind::kOtherDisk;
-                     });
+  const bool heals = std::ranges::any_of(scenario().faults, [](const Fault& fault) {
+    return family_of(fault.kind) == FaultFamily::kOperator || fault.kind == FaultKind::kOtherDisk;
+  });
   const ReplicaId id(seats_.rbegin()->first.value + 1 + (heals ? kIdsForHealing : 0));
   identities_[node] = {.replica = id, .joins = true, .since = now()};
-  // It may be made a voter before its first start is recorded, like a founder of such a store.
-  identities_[node].looks_emptied = upgrades;
   seats_[id] = node;
   simulation().tell(kRenewed, node.value, id.value);
 }

@@ -33,9 +33,8 @@ raft::Start recorded_start(const raft::Configuration& configuration, ReplicaId i
 
 void RaftCluster::plan_upgrade() {
   const auto span = static_cast<std::uint64_t>(scenario().duration_ms - scenario().quiet_ms) / 3;
-  for (auto& [id, identity] : identities_) {
+  for (const auto& [id, identity] : identities_) {
     const NodeId node = id;
-    identity.looks_emptied = true;
     outdated_.insert(node);
     const std::uint64_t at_ms = random().below(Key("upgrade.at").with(node), span + 1);
     simulation().schedule(TrueTime{} + milliseconds(static_cast<std::int64_t>(at_ms)),

@@ -101,8 +101,8 @@ class RaftCluster : public SimCluster, public Group {
     ReplicaId in_options = {};  // if the node has returned as another replica by itself
     ReplicaId forgetful = {};   // its last replica that has forgotten something
     std::uint64_t missed_files = 0;
-    // In a store that began without recorded starts, a founder that has synced no entry of a leader
-    // has the same disk as an emptied member. It has no data to give up, and must be treated alike.
+    // A founder without an identity takes the marks of another store for signs of an emptied disk.
+    // It has no data to give up, and is treated like an emptied member.
     bool looks_emptied = false;
     bool has_had_entries = false;   // of a leader, on its disk
     bool has_lacked_space = false;  // and has given up its present replica for that

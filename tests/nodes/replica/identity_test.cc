@@ -116,6 +116,19 @@ TEST(GroupIdentity, SurvivesSnapshotsAndReachesJoiners) {
   for (const NodeId node : cluster.nodes) EXPECT_EQ(identity(cluster, node), first);
 }
 
+// A node whose log is in memory sends no stamps, so its peer cannot check what it has forgotten.
+TEST(Stamps, AVoteWithoutOneDoesNotCount) {
+  Cluster cluster({.nodes = 2, .tune = [](ReplicaOptions& options) {
+                     options.log.in_memory = options.self == ReplicaId(2);
+                   }});
+  cluster.start_all();
+  cluster.simulation.run_for(seconds(5));
+  for (const NodeId node : cluster.nodes) {
+    ASSERT_TRUE(cluster.simulation.is_up(node));
+    EXPECT_EQ(cluster.replica(node).core()->last_index(), LogIndex(1));
+  }
+}
+
 // The disk of node 3 of one store is put into node 3 of another one, with more writes and a higher
 // term.
 TEST(GroupIdentity, ADiskOfAnotherGroupIsRefused) {

@@ -190,8 +190,7 @@ class MaintenanceClient : public JudgingLoop {
         call_here(yield, "/etcdserverpb.Maintenance/MoveLeader", request.SerializeAsString());
     // After a fault, a member may have returned under another number.
     const bool is_voter = target <= context_.servers.size() && context_.scenario.faults.empty() &&
-                          context_.scenario.cluster.spares.low == 0 &&
-                          context_.scenario.option("upgrade") == 0;
+                          context_.scenario.cluster.spares.low == 0;
     expect(!is_voter || !result.problem.ends_with("bad leader transferee"), "members",
            "refuses a voter as the next leader");
     pb::MoveLeaderResponse moved;

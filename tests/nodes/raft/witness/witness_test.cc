@@ -86,7 +86,6 @@ TEST_F(Witnesses, DiskWithoutASeenStartTakesNoPart) {
   EXPECT_EQ(send(leader_, on_other_disk_), kForgotten);
   EXPECT_EQ(on_other_disk_.witness.past().stage, Past::Stage::kForgetful);
   EXPECT_EQ(send(leader_, on_other_disk_), kDrop);
-  EXPECT_EQ(on_other_disk_.witness.receive_unstamped(leader_.id), kDrop);
 }
 
 TEST_F(Witnesses, MarksOfAnotherStoreAccuseNobody) {
@@ -109,7 +108,9 @@ TEST_F(Witnesses, ProtocolWaitsForALearnerAndForOneThatWasDowngraded) {
   EXPECT_FALSE(next_change());
   answer_leader(member_);
   EXPECT_EQ(next_change().value().protocol, 2U);
-  leader_.witness.receive_unstamped(member_.id);
+  Stamp downgraded = stamp(member_, leader_);
+  downgraded.protocol = raft::kFirstProtocol;
+  EXPECT_EQ(deliver(downgraded, member_, leader_), kDeliver);
   EXPECT_FALSE(next_change());
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/base/secret.h"
 #include "nodes/partition/backup.h"
 #include "nodes/partition/census.h"
 #include "nodes/partition/clock_watch.h"
@@ -27,7 +28,6 @@
 #include "nodes/partition/sweeper.h"
 #include "nodes/partition/transactions.h"
 #include "nodes/replica/store.h"
-#include "nodes/replica/store_secret.h"
 #include "nodes/service/raft_front/origin_policy.h"
 #include "nodes/service/raft_front/raft_front.h"
 
@@ -148,9 +148,8 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
 
   bool frees_space(BytesView bytes) const override { return partition::frees_space(bytes); }
 
-  Result<Bytes> authorize(const Stream&, BytesView token, replica::Subject subject) override {
-    const replica::Group& registry = *all->context.node.group(kRegistryGroup);
-    if (replica::admits_frame(registry, all->context.options.token, token, subject)) return Bytes();
+  Result<Bytes> authorize(const Stream&, BytesView token, replica::Subject) override {
+    if (are_equal_secrets(token, all->context.options.token)) return Bytes();
     return Error{Errc::kInvalid, "this request needs the administrator's token in PLUMBCTL_TOKEN"};
   }
 

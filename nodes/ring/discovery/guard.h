@@ -4,7 +4,6 @@
 
 #include "network/http2/server.h"
 #include "nodes/etcd/executor.h"
-#include "nodes/replica/group.h"
 
 namespace plumbline::discovery {
 
@@ -13,17 +12,14 @@ namespace plumbline::discovery {
 class Guard {
  public:
   // REQUIRES: all of them live as long as the node, as this does.
-  Guard(const replica::Group& group, etcd::Executor& executor, http2::Server& server,
-        std::string api_key);
+  Guard(etcd::Executor& executor, http2::Server& server, std::string api_key);
 
   // See ReplicaOptions::authorize. REQUIRES: the key is not empty.
-  Result<Bytes> authorize(BytesView token, replica::Subject subject) const;
+  Result<Bytes> authorize(BytesView token) const;
 
  private:
-  http2::GrpcStatus admit(Yield& yield, http2::ServerCall& call);
+  http2::GrpcStatus admit(http2::ServerCall& call);
 
-  const replica::Group& group_;
-  etcd::Executor& executor_;
   const std::string api_key_;
   // Derived from the key, because members may talk without TLS although clients have it.
   const std::string member_token_;

@@ -39,8 +39,8 @@ class NodeStore final : public replica::Store {
 
   Bytes encode_read(Bytes&&) const override { return etcd::encode({etcd::Method::kMapRead, {}}); }
 
-  Result<Bytes> authorize(const Stream&, BytesView token, replica::Subject subject) override {
-    return services_->guard.authorize(token, subject);
+  Result<Bytes> authorize(const Stream&, BytesView token, replica::Subject) override {
+    return services_->guard.authorize(token);
   }
 
   void serve_http(replica::HttpClient client) override { client.hand_to(services_->front); }
@@ -53,7 +53,7 @@ class NodeStore final : public replica::Store {
                               store.options_.origins}},
                  .refuse = ring::refuse}),
           executor(store.world_, group, front.grpc(), {}),
-          guard(group, executor, front.grpc(), store.options_.api_key),
+          guard(executor, front.grpc(), store.options_.api_key),
           leader_check(store.world_, group, front.grpc()),
           cluster(store.world_, group, executor, front.grpc(), store.members_),
           table(store.world_, executor),

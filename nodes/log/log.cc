@@ -7,7 +7,6 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/base/marks.h"
-#include "nodes/log/directory.h"
 #include "nodes/log/newest.h"
 #include "nodes/log/segment.h"
 #include "nodes/log/waiting.h"

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "nodes/log/directory.h"
 #include "nodes/log/log.h"
 #include "nodes/log/newest.h"
 #include "nodes/log/segment.h"
+#include "nodes/world/files.h"
 
 namespace plumbline::log {
 namespace {

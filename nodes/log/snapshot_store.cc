@@ -8,8 +8,8 @@
 #include "nodes/base/crc32c.h"
 #include "nodes/base/hex.h"
 #include "nodes/base/little_endian.h"
-#include "nodes/log/directory.h"
 #include "nodes/log/log_format.h"
+#include "nodes/world/files.h"
 
 namespace plumbline::log {
 namespace {
@@ -271,8 +271,7 @@ Result<std::unique_ptr<SnapshotWriter>> SnapshotStore::create(Yield& yield,
   PLUMB_ASSERT(header.meta.size() <= kSnapshotMetaBytesMax);
   const std::string path =
       directory_ + "/" + snapshot_name(header.id) + std::string(kPartialSuffix);
-  const Status removed = disk_.remove(yield, path);
-  if (!removed && removed.error().code != Errc::kNotFound) return removed.error();
+  if (Status removed = remove_if_present(yield, disk_, path); !removed) return removed.error();
   std::unique_ptr<SnapshotWriter> writer(
       new SnapshotWriter(disk_, trace_, directory_, identity_, header));
   Result<std::unique_ptr<File>> file = disk_.open(yield, path, OpenMode::kCreate);
@@ -289,8 +288,7 @@ Result<std::unique_ptr<SnapshotWriter>> SnapshotStore::resume(Yield& yield,
       directory_ + "/" + snapshot_name(header.id) + std::string(kPartialSuffix);
   // Otherwise the parts of snapshots that did not fit would fill the disk.
   if (const std::string former = std::exchange(resumed_, path); !former.empty() && former != path) {
-    const Status removed = disk_.remove(yield, former);
-    if (!removed && removed.error().code != Errc::kNotFound) return removed.error();
+    if (Status removed = remove_if_present(yield, disk_, former); !removed) return removed.error();
   }
   const Result<std::unique_ptr<SnapshotReader>> there = open_file(yield, path, header.id);
   if (!there && there.error().code == Errc::kIo) return there.error();
@@ -341,8 +339,7 @@ Status SnapshotStore::remove_partial(Yield& yield) {
   if (!names) return names.error();
   for (const std::string& name : *names) {
     if (!name.ends_with(kPartialSuffix)) continue;
-    const Status status = disk_.remove(yield, directory_ + "/" + name);
-    if (!status && status.error().code != Errc::kNotFound) return status;
+    if (Status done = remove_if_present(yield, disk_, directory_ + "/" + name); !done) return done;
   }
   return disk_.sync_directory(yield, directory_);
 }

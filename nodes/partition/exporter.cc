@@ -10,9 +10,9 @@
 #include "nodes/base/marks.h"
 #include "nodes/base/why.h"
 #include "nodes/partition/host/reader.h"
-#include "nodes/partition/state_store/files.h"
 #include "nodes/storage/states.h"
 #include "nodes/world/exists.h"
+#include "nodes/world/files.h"
 
 namespace plumbline::partition {
 namespace {
@@ -105,12 +105,12 @@ Status Exporter::write(Yield& yield, const Reading& at, const std::string& name)
   Disk& disk = context_.world.disk;
   const std::string folder = std::string(kPartialFolder);
   Status done = storage::remove_folder(yield, disk, folder);
-  if (done) done = state_store::ensure_folder(yield, disk, kExportsFolder);
-  if (done) done = state_store::ensure_folder(yield, disk, folder);
+  if (done) done = ensure_directory(yield, disk, kExportsFolder);
+  if (done) done = ensure_directory(yield, disk, folder);
   if (!done) return done;
   const Result<Manifest> manifest = write_rows(yield, at, folder + "/" + kRowsFile);
   if (!manifest) return manifest.error();
-  done = state_store::write_file(yield, disk, folder + "/" + kManifestFile, to_line(*manifest));
+  done = write_synced_file(yield, disk, folder + "/" + kManifestFile, to_line(*manifest));
   if (done) done = disk.sync_directory(yield, folder);
   // The snapshot gets its name only when it is durable, so no reader takes a part for the whole.
   if (done) done = disk.rename(yield, folder, export_path(name));

@@ -11,6 +11,7 @@
 #include "nodes/storage/states.h"
 #include "nodes/storage/status.h"
 #include "nodes/world/exists.h"
+#include "nodes/world/files.h"
 
 namespace plumbline::storage {
 namespace {

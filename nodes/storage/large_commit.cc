@@ -5,6 +5,7 @@
 #include "nodes/storage/compaction_plan.h"
 #include "nodes/storage/states.h"
 #include "nodes/storage/status.h"
+#include "nodes/world/files.h"
 #include "nodes/world/space.h"
 
 namespace plumbline::storage {

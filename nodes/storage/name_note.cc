@@ -1,7 +1,7 @@
 #include "nodes/storage/name_note.h"
 
 #include "nodes/fiber/fiber.h"
-#include "nodes/storage/states.h"
+#include "nodes/world/files.h"
 
 namespace plumbline::storage {
 

@@ -8,6 +8,7 @@
 #include "nodes/storage/nameless.h"
 #include "nodes/storage/states.h"
 #include "nodes/world/exists.h"
+#include "nodes/world/files.h"
 
 namespace plumbline::storage {
 namespace {

@@ -14,7 +14,7 @@
 #include "nodes/storage/sqlite_index.h"
 #include "nodes/storage/sqlite_pages.h"
 #include "nodes/storage/sqlite_wal.h"
-#include "nodes/storage/states.h"
+#include "nodes/world/files.h"
 #include "nodes/world/open_or_create.h"
 
 namespace plumbline::storage {

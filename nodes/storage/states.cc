@@ -1,22 +1,16 @@
 #include "nodes/storage/states.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <vector>
 
+#include "nodes/base/parse_number.h"
 #include "nodes/fiber/fiber.h"
 #include "nodes/storage/sqlite_pages.h"
+#include "nodes/world/files.h"
 
 namespace plumbline::storage {
 namespace {
-
-std::optional<std::uint64_t> number_of_state(std::string_view name) {
-  std::uint64_t number = 0;
-  const auto [end, failed] = std::from_chars(name.data(), name.data() + name.size(), number);
-  if (failed != std::errc() || end != name.data() + name.size()) return std::nullopt;
-  return number;
-}
 
 bool is_there(const Status& made) { return made || made.error().code == Errc::kExists; }
 
@@ -59,14 +53,6 @@ Result<StateFolder> examine(Yield& yield, Disk& disk, std::string_view root, std
   return folder;
 }
 
-Result<std::unique_ptr<File>> write_new_file(Yield& yield, Disk& disk, const std::string& path,
-                                             BytesView content) {
-  auto file = disk.open(yield, path, OpenMode::kCreate);
-  if (!file) return file;
-  if (const Status done = (*file)->write(yield, 0, content); !done) return done.error();
-  return file;
-}
-
 Bytes mark_for(LogIndex index) { return kLoaded + (" " + std::to_string(index.value) + "\n"); }
 
 Result<bool> is_loaded_for(Yield& yield, Disk& disk, const std::string& path, LogIndex index) {
@@ -88,11 +74,6 @@ Result<std::uint64_t> file_bytes(Yield& yield, Disk& disk, const std::string& pa
   const auto file = disk.open(yield, path, OpenMode::kRead);
   if (!file && file.error().code == Errc::kNotFound) return std::uint64_t{0};
   return file ? (*file)->size(yield) : file.error();
-}
-
-std::string_view parent_of(std::string_view path) {
-  const std::size_t slash = path.rfind('/');
-  return path.substr(0, slash == std::string_view::npos ? 0 : slash);
 }
 
 Result<Bytes> read_file(Disk& disk, const std::string& path) {
@@ -119,7 +100,7 @@ Result<std::uint64_t> newest_state(Yield& yield, Disk& disk, std::string_view ro
   }
   std::uint64_t newest = 0;
   for (const std::string& name : *names) {
-    const auto number = number_of_state(name);
+    const auto number = parse_number<std::uint64_t>(name);
     if (!number || *number < newest) continue;
     const auto files = disk.list(yield, state_path(root, *number));
     if (!files) return files.error();
@@ -136,9 +117,9 @@ Result<std::uint64_t> find_state(Yield& yield, Disk& disk, std::string_view root
   std::size_t states = 0;
   std::uint64_t with_checkpoint = 0;
   for (const std::string& name : *names) {
-    const auto number = number_of_state(name.substr(0, name.find('.')));
+    const auto number = parse_number<std::uint64_t>(name.substr(0, name.find('.')));
     if (!number) continue;
-    if (!number_of_state(name)) {
+    if (!parse_number<std::uint64_t>(name)) {
       with_checkpoint = std::max(with_checkpoint, *number);
       continue;
     }
@@ -164,10 +145,7 @@ Result<std::uint64_t> find_state(Yield& yield, Disk& disk, std::string_view root
 
 Status mark_complete(Yield& yield, Disk& disk, const std::string& path, BytesView content) {
   const std::string current = path + "/" + kCurrent;
-  Status done = disk.remove(yield, current + ".new");
-  if (!done && done.error().code != Errc::kNotFound) return done;
-  const auto file = write_new_file(yield, disk, current + ".new", content);
-  done = file ? (*file)->sync(yield) : file.error();
+  Status done = write_synced_file(yield, disk, current + ".new", content);
   if (done) done = disk.sync_directory(yield, path);
   if (done) done = disk.rename(yield, current + ".new", current);
   return done ? disk.sync_directory(yield, path) : done;
@@ -185,7 +163,8 @@ Result<std::uint64_t> add_state(Yield& yield, Disk& disk, std::string_view root)
   const auto names = disk.list(yield, root);
   if (!names) return names.error();
   std::uint64_t last = 0;
-  for (const std::string& name : *names) last = std::max(last, number_of_state(name).value_or(0));
+  for (const std::string& name : *names)
+    last = std::max(last, parse_number<std::uint64_t>(name).value_or(0));
   const Status made = disk.make_directory(yield, state_path(root, last + 1));
   // A load and a large commit may ask at the same time.
   if (!made && made.error().code == Errc::kExists) return add_state(yield, disk, root);
@@ -198,9 +177,10 @@ Result<std::uint64_t> add_state(Yield& yield, Disk& disk, std::string_view root)
 }
 
 Status mark_loaded(Yield& yield, Disk& disk, const std::string& path) {
+  const auto file = disk.open(yield, path + "/" + kLoaded, OpenMode::kCreate);
   // Some programs do not copy empty files.
-  const auto made = write_new_file(yield, disk, path + "/" + kLoaded, kLoaded);
-  return made ? disk.sync_directory(yield, path) : Status(made.error());
+  const Status made = file ? (*file)->write(yield, 0, kLoaded) : file.error();
+  return made ? disk.sync_directory(yield, path) : made;
 }
 
 Status name_loaded(Yield& yield, Disk& disk, const std::string& path, LogIndex index) {
@@ -215,7 +195,7 @@ Status resume_take_over(Yield& yield, Disk& disk, std::string_view root, LogInde
   if (!names) return names.error().code == Errc::kNotFound ? Status() : names.error();
   std::uint64_t loaded = 0;
   for (const std::string& name : *names) {
-    const auto number = number_of_state(name);
+    const auto number = parse_number<std::uint64_t>(name);
     if (!number) continue;
     const Result<bool> fits = is_loaded_for(yield, disk, state_path(root, *number), index);
     if (!fits) return fits.error();
@@ -224,7 +204,7 @@ Status resume_take_over(Yield& yield, Disk& disk, std::string_view root, LogInde
   if (loaded == 0) return {};
   // The fallback of a large commit of the former state would hide it.
   for (const std::string& name : *names) {
-    const std::uint64_t number = number_of_state(name).value_or(0);
+    const std::uint64_t number = parse_number<std::uint64_t>(name).value_or(0);
     if (number <= loaded) continue;
     if (Status gone = remove_folder(yield, disk, state_path(root, number)); !gone) return gone;
   }
@@ -232,9 +212,8 @@ Status resume_take_over(Yield& yield, Disk& disk, std::string_view root, LogInde
 }
 
 Status unmark_loaded(Yield& yield, Disk& disk, const std::string& path) {
-  const Status removed = disk.remove(yield, path + "/" + kLoaded);
-  if (!removed && removed.error().code != Errc::kNotFound) return removed;
-  return disk.sync_directory(yield, path);
+  const Status removed = remove_if_present(yield, disk, path + "/" + kLoaded);
+  return removed ? disk.sync_directory(yield, path) : removed;
 }
 
 // CURRENT goes first, durably: what is left of the folder must not look complete. LOADED goes last,
@@ -266,7 +245,7 @@ Status remove_others(Yield& yield, Disk& disk, std::string_view root, std::uint6
   if (!names) return names.error();
   for (const std::string& name : *names) {
     if (name == std::to_string(state)) continue;
-    const auto number = number_of_state(name.substr(0, name.find('.')));
+    const auto number = parse_number<std::uint64_t>(name.substr(0, name.find('.')));
     if (others == Others::kEarlier && number.value_or(0) >= state) continue;
     const Status removed = remove_folder(yield, disk, std::string(root) + "/" + name);
     if (!removed) return removed;

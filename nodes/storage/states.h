@@ -16,7 +16,6 @@ inline constexpr const char* kCurrent = "CURRENT";
 inline constexpr const char* kLoaded = "LOADED";
 inline constexpr const char* kSqliteDatabase = "state.db";
 
-std::string_view parent_of(std::string_view path);
 // A whole file, which is small. Blocks the thread.
 Result<Bytes> read_file(Disk& disk, const std::string& path);
 // 0 if the file is missing.

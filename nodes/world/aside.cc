@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <map>
 
+#include "nodes/world/files.h"
+
 namespace plumbline {
 namespace {
 
@@ -88,9 +90,8 @@ Status copy_aside(Yield& yield, Disk& disk, const std::string& folder,
 }
 
 Status set_aside(Yield& yield, Disk& disk, const std::string& path) {
-  const std::size_t slash = path.rfind('/');
-  const std::string parent = slash == std::string::npos ? "" : path.substr(0, slash);
-  const std::string name = slash == std::string::npos ? path : path.substr(slash + 1);
+  const std::string_view parent = parent_of(path);
+  const std::string name = path.substr(path.rfind('/') + 1);
   const auto names = disk.list(yield, parent);
   if (!names) return unless_absent(names.error());
   if (std::binary_search(names->begin(), names->end(), name)) {

@@ -7,11 +7,11 @@
 
 #include "nodes/base/crc32c.h"
 #include "nodes/base/little_endian.h"
-#include "nodes/partition/state_store/files.h"
 #include "nodes/partition/state_store/records.h"
 #include "nodes/partition/state_store/stores.h"
 #include "nodes/storage/states.h"
 #include "nodes/world/exists.h"
+#include "nodes/world/files.h"
 
 namespace plumbline::state_store {
 namespace {
@@ -53,13 +53,11 @@ class MemoryStore final : public StateStore {
     if (*has_engine)
       return Error{Errc::kInvalid,
                    "this node keeps its state in RocksDB; start it with --state-store rocksdb"};
-    if (Status made = ensure_folder(yield, disk, kBackupFolder); !made) return made;
+    if (Status made = ensure_directory(yield, disk, kBackupFolder); !made) return made;
     // The last process may have ended before the name of its backup was durable.
     if (Status synced = disk.sync_directory(yield, kBackupFolder); !synced) return synced;
     // It may also have left most of a further one.
-    if (Status removed = disk.remove(yield, kNextBackupFile);
-        !removed && removed.error().code != Errc::kNotFound)
-      return removed;
+    if (Status removed = remove_if_present(yield, disk, kNextBackupFile); !removed) return removed;
     Result<Bytes> backup = Errc::kCrashed;
     world_.workers.run(yield, [&] { backup = storage::read_file(disk, kBackupFile); });
     if (!backup) return backup.error().code == Errc::kNotFound ? Status() : backup.error();
@@ -92,7 +90,7 @@ class MemoryStore final : public StateStore {
     for (const auto& [key, value] : now_->values) append_record(backup, key, value);
     store(backup.data(), crc32c(BytesView(backup).substr(kChecksumBytes)));
     backup_bytes_ = backup.size();
-    Status done = write_file(yield, world_.disk, kNextBackupFile, backup);
+    Status done = write_synced_file(yield, world_.disk, kNextBackupFile, backup);
     if (done) done = world_.disk.rename(yield, kNextBackupFile, kBackupFile);
     return done ? world_.disk.sync_directory(yield, kBackupFolder) : done;
   }

@@ -12,6 +12,7 @@
 #include "nodes/replica/replica.h"
 #include "nodes/service/directory/start.h"
 #include "nodes/world/aside.h"
+#include "nodes/world/files.h"
 
 namespace plumbline::salvage {
 namespace {
@@ -145,17 +146,15 @@ Status set_replica(Yield& yield, Disk& disk, ReplicaId replica, bool ends_return
 // From here on the node does not start until the new log is in its place: with the old one, it
 // would bring the new state into its former cluster.
 Status renew_state(Yield& yield, World& world, Survey& survey) {
-  Status done = world.disk.make_directory(yield, directory::kRecoveringState);
-  if (done || done.error().code == Errc::kExists) done = world.disk.sync_directory(yield, "");
+  Status done = ensure_directory(yield, world.disk, directory::kRecoveringState);
   if (done && !survey.damaged_engine.empty())
     done = set_aside(yield, world.disk, std::exchange(survey.damaged_engine, {}));
   return done ? survey.renew_state(yield, world, survey) : done;
 }
 
 Status end_renewal(Yield& yield, Disk& disk) {
-  const Status removed = disk.remove(yield, directory::kRecoveringState);
-  if (!removed && removed.error().code != Errc::kNotFound) return removed;
-  return disk.sync_directory(yield, "");
+  const Status removed = remove_if_present(yield, disk, directory::kRecoveringState);
+  return removed ? disk.sync_directory(yield, "") : removed;
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "nodes/replica/replica.h"
 #include "nodes/storage/database.h"
 #include "nodes/storage/states.h"
+#include "nodes/world/files.h"
 #include "scenarios/run/reasons.h"
 #include "scenarios/stores/raft/duties.h"
 #include "sim/disk/disk_state.h"
@@ -80,8 +81,8 @@ std::optional<std::set<std::string>> live_tables(sim::DiskState disk, const std:
 
 Finding find_dead_table(SimCluster& cluster, NodeId node, const Paths& tables) {
   if (tables.size() == 1) return {};
-  const auto live = live_tables(cluster.simulation().disk(node).copy(),
-                                std::string(storage::parent_of(tables.back())));
+  const auto live =
+      live_tables(cluster.simulation().disk(node).copy(), std::string(parent_of(tables.back())));
   if (!live) cluster.excuses().skip("the tables of an engine that is damaged");
   for (const std::string& path : tables) {
     if (live && !live->contains(path)) return "keeps " + path + ", which no manifest names";
@@ -118,7 +119,7 @@ Finding find_surplus(SimCluster& cluster, NodeId node, const std::string& form,
   const auto ends_with = [&](std::string_view end) { return form.ends_with(end); };
   const std::string both = "keeps " + paths.front() + " beside " + paths.back();
   // There is one state, and one checkpoint.
-  if (storage::parent_of(paths.front()) != storage::parent_of(paths.back())) return both;
+  if (parent_of(paths.front()) != parent_of(paths.back())) return both;
   if (ends_with("#.#/#.sst")) return {};
   if (ends_with("#/#.sst")) return find_dead_table(cluster, node, paths);
   if (ends_with("#/#.log")) return find_written_log(cluster, node, paths);

@@ -331,10 +331,6 @@ void Connection::count_sent(CallId id, std::size_t bytes) {
   if (was_full && state.unread <= limits().unread_bytes) state.writable.set();
 }
 
-void Connection::respond(CallId id, const Metadata& metadata) {
-  run([id, metadata](Session& session) { session.respond(id, metadata); });
-}
-
 void Connection::taken(CallId id, std::size_t message_bytes) {
   run([=](Session& session) { session.taken(id, message_bytes); });
 }

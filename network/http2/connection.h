@@ -41,7 +41,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // As the functions of Session; call update() after them. A call is over at once after the last
   // three, wherever the session is.
   const Limits& limits() const { return session_.limits(); }
-  void respond(CallId id, const Metadata& metadata);
   void taken(CallId id, std::size_t message_bytes);
   void release_taken(CallId id);
   void send(Call::State& call, Bytes message);

@@ -18,10 +18,6 @@ const trace::Probe kCallWaited{"clients.call_waited_for_stack", trace::Probe::Ne
 
 }  // namespace
 
-void ServerCall::respond_with(const Metadata& metadata) {
-  connection_->respond(state_->id, metadata);
-}
-
 void ServerCall::set_metadata(const std::string& name, std::string value) {
   std::erase_if(state_->metadata, [&](const auto& one) { return one.first == name; });
   if (!value.empty()) state_->metadata.emplace_back(name, std::move(value));

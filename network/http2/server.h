@@ -19,8 +19,6 @@ struct OfferedMethod;
 // A call as its method sees it.
 class ServerCall : public Call {
  public:
-  // Metadata for the client. Only before the first message.
-  void respond_with(const Metadata& metadata);
   // Replaces what the client has sent under this name. An empty value removes it.
   void set_metadata(const std::string& name, std::string value);
   // The client's end of the connection: see nodes/world/certified_stream.h.

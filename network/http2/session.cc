@@ -217,10 +217,6 @@ void Session::finish(CallId id) {
   nghttp2_session_resume_data(session_, id);
 }
 
-void Session::respond(CallId id, const Metadata& metadata) {
-  if (Call* const call = find(id)) call->response = metadata;
-}
-
 void Session::finish(CallId id, GrpcStatus status) {
   Call* const call = find(id);
   if (call == nullptr) return;

@@ -144,8 +144,6 @@ class Session {
   void finish(CallId call);
 
   // -- Calls at a server.
-  // Metadata of the response, before its first message.
-  void respond(CallId call, const Metadata& metadata);
   // Ends the call after the messages that were sent. No event follows, unless the call was over.
   void finish(CallId call, GrpcStatus status);
 

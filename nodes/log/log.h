@@ -47,8 +47,8 @@ class Log {
  public:
   // Opens or creates the log in `directory` (whose parent exists) and hands what it holds to
   // `replay`. What was handed out is durable on success; on failure it means nothing, and the
-  // directory is as it was or holds the same records. Errors: those of recover(), and what the disk
-  // says.
+  // directory is as it was or holds the same records. Errors: those of recover_all(), and what the
+  // disk says.
   //
   // With damages the directory stays as it is until the first flush, and a crash before that finds
   // the same damages again. The flush writes what was handed out and what is appended by then into

@@ -307,14 +307,6 @@ class Reader {
 
 }  // namespace
 
-Result<Found> recover(Yield& yield, Disk& disk, const std::string& directory,
-                      const Options& options, const Replay& replay) {
-  Result<Recovered> recovered = recover_all(yield, disk, directory, options);
-  if (!recovered) return recovered.error();
-  for (const Record& record : recovered->records) replay(record);
-  return std::move(recovered->found);
-}
-
 Result<Recovered> recover_all(Yield& yield, Disk& disk, const std::string& directory,
                               const Options& options) {
   if (options.in_memory) return Recovered{};

@@ -61,16 +61,6 @@ struct Found {
   std::vector<Claimed> claimed;
 };
 
-// Hands what a log opened now would hold to `replay`, and changes nothing: made for checking what a
-// loss of power would leave. Without a directory there is an empty log. On failure, nothing was
-// handed out.
-//
-// Errors: kCorrupt when a hard state or the end of a log that were synced can be read in neither of
-// their places, with file, record and offset in one line; kInvalid for the log of another node or
-// of an unknown format version; kIo when the disk does not answer.
-Result<Found> recover(Yield& yield, Disk& disk, const std::string& directory,
-                      const Options& options, const Replay& replay);
-
 // What the last segment holds, for those who go on writing it.
 struct LastSegment {
   SegmentHeader header;
@@ -84,7 +74,6 @@ struct LastSegment {
   std::uint64_t claims_end = 0;
 };
 
-// recover() for those who go on writing: for Log::open.
 struct Recovered {
   Found found;
   // As it is handed out.
@@ -98,6 +87,12 @@ struct Recovered {
   LastSegment last;
 };
 
+// Reads what a log opened now would hold, and changes nothing. Without a directory there is an
+// empty log.
+//
+// Errors: kCorrupt when a hard state or the end of a log that were synced can be read in neither of
+// their places, with file, record and offset in one line; kInvalid for the log of another node or
+// of an unknown format version; kIo when the disk does not answer.
 Result<Recovered> recover_all(Yield& yield, Disk& disk, const std::string& directory,
                               const Options& options);
 

@@ -93,20 +93,4 @@ bool Sessions::may_restore(SessionId id, const Session& session) const {
          by_use_.count(session.last_used) == 0;
 }
 
-Bytes Sessions::encode() const {
-  Bytes bytes;
-  for (const auto& [id, session] : all()) append(bytes, id, session);
-  return bytes;
-}
-
-Status Sessions::decode(BytesView bytes) {
-  while (!bytes.empty()) {
-    const Taken taken = take(bytes);
-    if (!taken) return taken.error();
-    if (!*taken) return corrupt("the last session is incomplete");
-    bytes.remove_prefix(**taken);
-  }
-  return {};
-}
-
 }  // namespace plumbline::machine

@@ -88,9 +88,6 @@ class Sessions {
   // none when its end is missing. Errors: kCorrupt. REQUIRES: sessions come in the order of their
   // ids.
   Result<std::optional<std::size_t>> take(BytesView bytes);
-  // All of them at once, for machines that are small.
-  Bytes encode() const;
-  Status decode(BytesView bytes);
 
  private:
   using Deadline = std::pair<LogIndex, SessionId>;

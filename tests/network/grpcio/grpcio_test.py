@@ -33,10 +33,10 @@ class GrpcioTest(unittest.TestCase):
         for size in (0, 1, 16_384, 65_536, MEBIBYTE, 2 * MEBIBYTE):
             self.assertEqual(self.call("Echo", b"x" * size), b"x" * size)
 
-    def test_metadata_goes_both_ways(self):
-        _, call = self.channel.unary_unary("/test.Test/Echo").with_call(
-            b"", metadata=[("token", "abc")], timeout=SECONDS_MAX)
-        self.assertIn(("token-was", "abc"), call.initial_metadata())
+    def test_metadata_reaches_the_server(self):
+        with self.assertRaises(grpc.RpcError) as caught:
+            self.call("Echo", b"", metadata=[("token", "abc")])
+        self.assertEqual(caught.exception.details(), "token was abc")
 
     def test_a_status_has_a_code_and_any_text(self):
         error = self.refusal("Refuse", "100 % \u00e4\n".encode())

@@ -16,7 +16,7 @@ namespace {
 void add_methods(Server& server) {
   server.add("/test.Test/Echo", [](Yield& yield, ServerCall call) -> GrpcStatus {
     if (const std::string* const token = find(call.metadata(), "token")) {
-      call.respond_with({{"token-was", *token}});
+      return {GrpcCode::kUnauthenticated, "token was " + *token};
     }
     while (std::optional<Bytes> message = call.read(yield)) {
       call.write(yield, std::move(*message));

@@ -31,17 +31,16 @@ TEST(Session, CarriesAStatusWithoutAResponse) {
   EXPECT_FALSE(pair.client.last(Kind::kOver).unprocessed);
 }
 
-TEST(Session, CarriesMetadataInBothDirections) {
+TEST(Session, CarriesTheMetadataOfARequest) {
   Pair pair;
   const CallId call = pair.client.session.begin(
       pair.now, kPut, "n1:2379", {{"token", "abc"}, {"hasleader", "true"}}, Instant::never());
   pair.run();
   EXPECT_EQ(pair.server.last(Kind::kBegun).metadata,
             (Metadata{{"token", "abc"}, {"hasleader", "true"}}));
-  pair.server.session.respond(call, {{"served-by", "n1"}});
   pair.server.session.send(call, "");
   pair.run();
-  EXPECT_EQ(pair.client.last(Kind::kMetadata).metadata, (Metadata{{"served-by", "n1"}}));
+  EXPECT_EQ(pair.client.last(Kind::kMetadata).call, call);
 }
 
 TEST(Session, CarriesMessagesInBothDirectionsUntilBothEndsHaveFinished) {

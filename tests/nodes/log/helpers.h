@@ -116,7 +116,10 @@ inline std::unique_ptr<Log> must_open(Disk& disk, Records& replayed,
 inline Result<Found> recover_log(Disk& disk, Records& replayed,
                                  const Options& options = small_options()) {
   replayed.clear();
-  return recover(now(), disk, kDirectory, options, [&](const Record& r) { replayed.push_back(r); });
+  const Result<Recovered> recovered = recover_all(now(), disk, kDirectory, options);
+  if (!recovered) return recovered.error();
+  for (const Record& record : recovered->records) replayed.push_back(record);
+  return recovered->found;
 }
 
 // The dumb twin: what appended records come to, group by group. Hard states are taken from the

@@ -9,6 +9,7 @@
 
 #include "nodes/fiber/fiber.h"
 #include "nodes/machine/sessions.h"
+#include "tests/nodes/machine/session_bytes.h"
 
 namespace plumbline::machine {
 namespace {
@@ -55,43 +56,44 @@ TEST(Sessions, RepeatedCommandIsAnsweredAgainAndNotExecuted) {
 
 TEST(Sessions, ComeBackFromTheirBytes) {
   const Sessions sessions = some_sessions();
-  const Bytes bytes = sessions.encode();
+  const Bytes bytes = encode_sessions(sessions);
   EXPECT_EQ(bytes.size(), sessions.encoded_bytes());
   Sessions loaded;
-  ASSERT_TRUE(loaded.decode(bytes).ok());
+  ASSERT_TRUE(decode_sessions(loaded, bytes).ok());
   EXPECT_EQ(loaded.all(), sessions.all());
-  EXPECT_EQ(loaded.encode(), bytes);
+  EXPECT_EQ(encode_sessions(loaded), bytes);
 }
 
 TEST(Sessions, KeepTheirOwners) {
   Sessions sessions;
   const SessionId owned = sessions.open(LogIndex(1), 0, 77);
   sessions.answer_once(LogIndex(2), attempt(owned, 1), [] { return made(1); });
-  const Bytes bytes = sessions.encode();
+  const Bytes bytes = encode_sessions(sessions);
   EXPECT_EQ(bytes.size(), sessions.encoded_bytes());
   Sessions loaded;
-  ASSERT_TRUE(loaded.decode(bytes).ok());
+  ASSERT_TRUE(decode_sessions(loaded, bytes).ok());
   EXPECT_EQ(loaded.all(), sessions.all());
   EXPECT_EQ(loaded.owner_of(owned), 77U);
   for (std::size_t length = 1; length < bytes.size(); ++length) {
-    EXPECT_FALSE(Sessions().decode(bytes.substr(0, length)).ok()) << length;
+    Sessions cut;
+    EXPECT_FALSE(decode_sessions(cut, bytes.substr(0, length)).ok()) << length;
   }
 }
 
 TEST(Sessions, BytesThatAreCutShortAreRefused) {
-  const Bytes bytes = some_sessions().encode();
+  const Bytes bytes = encode_sessions(some_sessions());
   std::size_t whole = 0;  // cuts between two sessions leave whole ones
   for (std::size_t length = 1; length < bytes.size(); ++length) {
     Sessions loaded;
-    if (loaded.decode(BytesView(bytes).substr(0, length)).ok()) ++whole;
+    if (decode_sessions(loaded, BytesView(bytes).substr(0, length)).ok()) ++whole;
   }
   EXPECT_EQ(whole, 2U);
 }
 
 TEST(Sessions, OneOutOfOrderIsRefused) {
-  const Bytes bytes = some_sessions().encode();
+  const Bytes bytes = encode_sessions(some_sessions());
   Sessions loaded;
-  const Status twice = loaded.decode(bytes + bytes);
+  const Status twice = decode_sessions(loaded, bytes + bytes);
   ASSERT_FALSE(twice.ok());
   EXPECT_EQ(twice.error().code, Errc::kCorrupt);
 }

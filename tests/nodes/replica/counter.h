@@ -10,6 +10,7 @@
 #include "nodes/machine/machine.h"
 #include "nodes/machine/sessions.h"
 #include "nodes/replica/codec.h"
+#include "tests/nodes/machine/session_bytes.h"
 
 namespace plumbline::replica::test {
 
@@ -61,13 +62,13 @@ class Counter : public machine::Machine {
     Bytes state;
     append_number(state, count_);
     append_number(state, digest_);
-    return state + sessions_.encode();
+    return state + machine::encode_sessions(sessions_);
   }
   Status decode(BytesView state) {
     if (state.size() < 16) return Error{Errc::kInvalid, "no counter"};
     count_ = number_at<std::uint64_t>(state, 0);
     digest_ = number_at<std::uint64_t>(state, 8);
-    return sessions_.decode(state.substr(16));
+    return machine::decode_sessions(sessions_, state.substr(16));
   }
 
   std::uint64_t count_ = 0;

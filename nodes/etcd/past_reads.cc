@@ -22,9 +22,8 @@ constexpr Duration kPastWithin = seconds(3);
 // Zero if the request names none.
 template <class Message>
 std::int64_t revision_named_by(const Request& request) {
-  Message message;
-  const auto size = static_cast<int>(request.message.size());
-  return message.ParseFromArray(request.message.data(), size) ? message.revision() : 0;
+  const auto message = message_in<Message>(request);
+  return message ? message->revision() : 0;
 }
 
 // Whether a read of this revision may be refused after the entry.

@@ -50,6 +50,15 @@ struct Request {
   BytesView origin = {};  // encoded (origin.h); empty: the request is anonymous, or a member's
 };
 
+// Returns nothing if the request has no message of this type.
+template <class Message>
+std::optional<Message> message_in(const Request& request) {
+  Message message;
+  const auto size = static_cast<int>(request.message.size());
+  if (!message.ParseFromArray(request.message.data(), size)) return std::nullopt;
+  return message;
+}
+
 // As a command or a read of a state machine.
 Bytes encode(const Request& request);
 // Nothing for bytes that encode() has not made, for example the command of a map.

@@ -58,17 +58,16 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
       leases_(world, group, *live, executor_, server_, options_.lease_checkpoint_interval),
       maintenance_(world, group, *live, executor_, server_, options_.maintenance),
       responder_(world, group, options_.maintenance.response_bytes),
-      dkv_(world, group, executor_, server_, options_.requests, &http()),
+      dkv_(world, group, executor_, server_, http(), guard_,
+           policy_of_dkv(group.options(), options_)),
       own_client_(world, server_),
-      monitor_(front_, group, executor_, watches_, options_) {
+      monitor_(front_, group, executor_, watches_, maintenance_.space(), options_) {
   for (const char* const method : {"GET", "POST"}) {
     shut_out_.add(method, "/**", [](Yield&, const http1::Request&) {
       return http1::Response{.status = 403, .body = Bytes(Guard::kShutOut) + "\n"};
     });
   }
-  dkv_.protect(guard_, policy_of_dkv(group.options(), options_));
   locks::add_services(world, server_, own_client_);
-  monitor_.follow(maintenance_.space());
   if (options_.has_gateway) gateway::add_routes(world, http(), own_client_);
   const auto add = [&](const char* name, Method method) {
     server_.add(name, [this, method](Yield& yield, http2::ServerCall call) {

@@ -47,25 +47,22 @@ http1::Limits http_limits_for(const RequestLimits& requests) {
 }
 
 Dkv::Dkv(World& world, replica::Group& group, Executor& executor, http2::Server& grpc,
-         const RequestLimits& limits, http1::Server* http)
-    : world_(world),
-      group_(group),
-      executor_(executor),
-      rest_(http != nullptr ? *http : own_rest_.emplace(world, http_limits_for(limits))) {
+         http1::Server& http, Guard& guard, access::OriginPolicy policy)
+    : world_(world), group_(group), executor_(executor), guard_(guard), policy_(std::move(policy)) {
   add(grpc, "/dkv.v0.KVStore/Put", &Dkv::put);
   add(grpc, "/dkv.v0.KVStore/Get", &Dkv::get);
   add(grpc, "/dkv.v0.ClusterService/Status", &Dkv::describe);
-  rest_.add("POST", "/v0/kv", [this](Yield& yield, const http1::Request& request) {
+  http.add("POST", "/v0/kv", [this](Yield& yield, const http1::Request& request) {
     return answer(yield, request, put_from_json(request.body), &Dkv::put);
   });
-  rest_.add("GET", "/v0/kv/key/**", [this](Yield& yield, const http1::Request& request) {
+  http.add("GET", "/v0/kv/key/**", [this](Yield& yield, const http1::Request& request) {
     std::optional<v0::GetRequest> message;
     if (std::optional<Bytes> key = decode_base64(request.arguments[0])) {
       message.emplace().set_key(std::move(*key));
     }
     return answer(yield, request, message, &Dkv::get);
   });
-  rest_.add("GET", "/v0/cluster/status", [this](Yield& yield, const http1::Request& request) {
+  http.add("GET", "/v0/cluster/status", [this](Yield& yield, const http1::Request& request) {
     return answer(yield, request, std::optional(v0::StatusRequest()), &Dkv::describe);
   });
 }
@@ -100,8 +97,8 @@ http1::Response Dkv::answer(Yield& yield, const http1::Request& sent,
   if (const auto why = access::check_origin(policy_, sent.headers))
     return response_to({GrpcCode::kPermissionDenied, *why});
   Caller caller;
-  if (guard_ != nullptr && request && sent.path.starts_with("/v0/kv")) {
-    const GrpcStatus known = guard_->find_origin(yield, sent, caller.origin);
+  if (request && sent.path.starts_with("/v0/kv")) {
+    const GrpcStatus known = guard_.find_origin(yield, sent, caller.origin);
     if (!known.ok()) return response_to(known);
   }
   Reply reply;

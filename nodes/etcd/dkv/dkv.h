@@ -20,22 +20,9 @@ http1::Limits http_limits_for(const RequestLimits& requests);
 // The API dkv.v0: keys and values, and who leads. By gRPC, and as JSON under /v0.
 class Dkv {
  public:
-  // Adds its routes to `http`, or to a server of its own if that is null.
   // REQUIRES: all of them live as long as the node, as this does.
   Dkv(World& world, replica::Group& group, Executor& executor, http2::Server& grpc,
-      const RequestLimits& limits, http1::Server* http = nullptr);
-
-  // For requests by HTTP, which are anonymous without a guard.
-  void protect(Guard& guard, access::OriginPolicy policy) {
-    guard_ = &guard;
-    policy_ = std::move(policy);
-  }
-
-  // See http1::Server.
-  void serve(std::unique_ptr<Stream> stream, Bytes received, http1::Server::Place place) {
-    rest_.serve(std::move(stream), std::move(received), std::move(place));
-  }
-  http1::Server& http() { return rest_; }
+      http1::Server& http, Guard& guard, access::OriginPolicy policy);
 
  private:
   struct Caller {
@@ -61,10 +48,8 @@ class Dkv {
   World& world_;
   const replica::Group& group_;
   Executor& executor_;
-  Guard* guard_ = nullptr;
-  access::OriginPolicy policy_;
-  std::optional<http1::Server> own_rest_;
-  http1::Server& rest_;
+  Guard& guard_;
+  const access::OriginPolicy policy_;
 };
 
 }  // namespace plumbline::etcd

@@ -14,22 +14,14 @@ namespace {
 namespace pb = etcdserverpb;
 
 template <class Message>
-std::optional<Message> parsed(const Request& request) {
-  Message message;
-  const auto size = static_cast<int>(request.message.size());
-  if (!message.ParseFromArray(request.message.data(), size)) return std::nullopt;
-  return message;
-}
-
-template <class Message>
 Review reviewed(const Request& request, bool read_only) {
-  if (parsed<Message>(request)) return {.read_only = read_only};
+  if (message_in<Message>(request)) return {.read_only = read_only};
   return {.refusal = http2::malformed_request()};
 }
 
 Review review_grant(const Request& request) {
   Review review = reviewed<pb::LeaseGrantRequest>(request, false);
-  if (!review.refusal && parsed<pb::LeaseGrantRequest>(request)->ttl() > kTtlMax) {
+  if (!review.refusal && message_in<pb::LeaseGrantRequest>(request)->ttl() > kTtlMax) {
     review.refusal = grpc_status(mvcc::Refusal::kLeaseTooLong);
   }
   return review;
@@ -104,10 +96,10 @@ Review review_lease_request(const Request& request) {
 
 machine::Answer execute_lease_request(mvcc::Store& store, const Request& request) {
   switch (request.method) {
-    case Method::kLeaseGrant: return grant(store, *parsed<pb::LeaseGrantRequest>(request));
-    case Method::kLeaseRevoke: return revoke(store, *parsed<pb::LeaseRevokeRequest>(request));
+    case Method::kLeaseGrant: return grant(store, *message_in<pb::LeaseGrantRequest>(request));
+    case Method::kLeaseRevoke: return revoke(store, *message_in<pb::LeaseRevokeRequest>(request));
     case Method::kLeaseTimeToLive:
-      return look_up(store, *parsed<pb::LeaseTimeToLiveRequest>(request));
+      return look_up(store, *message_in<pb::LeaseTimeToLiveRequest>(request));
     case Method::kLeaseLeases: return list(store);
     case Method::kLeaseCheckpoint:
       for (const auto& [lease, left] : checkpoints_in(request)) {
@@ -130,10 +122,10 @@ std::vector<LeaseId> leases_changed_by(const Request& request, const machine::An
     return {LeaseId(granted.id())};
   }
   if (request.method == Method::kLeaseRevoke) {
-    return {LeaseId(parsed<pb::LeaseRevokeRequest>(request)->id())};
+    return {LeaseId(message_in<pb::LeaseRevokeRequest>(request)->id())};
   }
   if (request.method != Method::kLeaseExpire) return {};
-  const auto expired = parsed<pb::ExpiredLeases>(request);
+  const auto expired = message_in<pb::ExpiredLeases>(request);
   return {expired->leases().begin(), expired->leases().end()};
 }
 
@@ -156,7 +148,7 @@ Bytes checkpoint_command(const std::vector<lease::Checkpoint>& checkpoints) {
 std::vector<lease::Checkpoint> checkpoints_in(const Request& request) {
   if (request.method != Method::kLeaseCheckpoint) return {};
   std::vector<lease::Checkpoint> checkpoints;
-  const auto message = parsed<forward::LeaseCheckpoints>(request);
+  const auto message = message_in<forward::LeaseCheckpoints>(request);
   for (const auto& one : message->checkpoints()) {
     checkpoints.push_back(
         {LeaseId(one.lease()), seconds(std::clamp<std::int64_t>(one.left(), 0, kTtlMax))});

@@ -53,9 +53,8 @@ bool may_add_data(const Request& request) {
   if (request.method != Method::kTxn) {
     return request.method == Method::kPut || request.method == Method::kLeaseGrant;
   }
-  pb::TxnRequest txn;
-  const auto size = static_cast<int>(request.message.size());
-  return txn.ParseFromArray(request.message.data(), size) && has_put(txn);
+  const auto txn = message_in<pb::TxnRequest>(request);
+  return txn && has_put(*txn);
 }
 
 Alarms::Alarms(const mvcc::Backend& backend) {

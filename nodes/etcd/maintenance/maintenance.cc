@@ -43,9 +43,9 @@ Maintenance::Maintenance(World& world, replica::Group& group, LiveState& live, E
       executor_(executor),
       options_(options),
       space_(world, group, options),
-      quota_(world, group, executor, options.quota_bytes, &sweeper_),
+      quota_(world, group, executor, options.quota_bytes, sweeper_),
       compactor_(world, group, executor, options),
-      sweeper_(world, group, live, executor, &space_),
+      sweeper_(world, group, live, executor, space_),
       comparison_(world, group, live, executor, server, options) {
   for (std::size_t place = 0; place < kSnapshotsMax; ++place)
     storage::remove_left_name(world.disk, sorting_path(place));

@@ -14,14 +14,6 @@ namespace {
 // Each keeps old records on the disk until it is hashed.
 constexpr std::size_t kFrozenStatesMax = 8;
 
-template <class Message>
-std::optional<Message> message_in(const Request& request) {
-  Message message;
-  const auto size = static_cast<int>(request.message.size());
-  if (!message.ParseFromArray(request.message.data(), size)) return std::nullopt;
-  return message;
-}
-
 Bytes encode_sweep(const std::optional<mvcc::Position>& from) {
   forward::Sweep sweep;
   sweep.set_revision(from ? from->revision.value : 0);

@@ -18,7 +18,7 @@ constexpr Duration kLookAtSizeEvery = milliseconds(500);
 }  // namespace
 
 Quota::Quota(World& world, const replica::Group& group, Executor& executor, std::uint64_t bytes,
-             Sweeper* sweeper)
+             Sweeper& sweeper)
     : world_(world), group_(group), executor_(executor), bytes_(bytes), sweeper_(sweeper) {
   if (bytes_ != 0) world.tasks.spawn("quota", [this](Yield& yield) { follow_size(yield); });
 }
@@ -51,8 +51,7 @@ bool Quota::needs_alarm(std::uint64_t more_bytes) const {
 // What a compaction has removed is no reason for an alarm. While it is being freed, writes wait for
 // a part of their time and then pass.
 bool Quota::stays_full(Yield& yield, std::uint64_t more_bytes, Instant deadline) {
-  return (sweeper_ == nullptr || sweeper_->free_garbage(yield, deadline)) &&
-         needs_alarm(more_bytes);
+  return sweeper_.free_garbage(yield, deadline) && needs_alarm(more_bytes);
 }
 
 // After a failure, the next write tries again.

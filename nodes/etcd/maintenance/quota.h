@@ -15,7 +15,7 @@ class Quota {
  public:
   // Zero `bytes`: there is no quota. REQUIRES: all live as long as the node, as this does.
   Quota(World& world, const replica::Group& group, Executor& executor, std::uint64_t bytes,
-        Sweeper* sweeper = nullptr);
+        Sweeper& sweeper);
 
   // Before a request is proposed. If it would not fit, the alarm precedes it in the log.
   void check(Yield& yield, const Request& request, Instant deadline);
@@ -30,7 +30,7 @@ class Quota {
   const replica::Group& group_;
   Executor& executor_;
   const std::uint64_t bytes_;
-  Sweeper* sweeper_;
+  Sweeper& sweeper_;
   bool is_raising_ = false;
 };
 

@@ -26,7 +26,7 @@ constexpr std::int64_t kRestPerRewrite = 20;
 }  // namespace
 
 Sweeper::Sweeper(World& world, replica::Group& group, LiveState& live, Executor& executor,
-                 Space* space)
+                 Space& space)
     : world_(world), group_(group), live_(live), executor_(executor), space_(space) {
   world.tasks.spawn("sweep", [this](Yield& yield) { run(yield); });
 }
@@ -120,8 +120,7 @@ void Sweeper::run(Yield& yield) {
       const bool has_garbage = machine_of(group_).compacted() > swept_;
       if (has_garbage && (is_asked || executor_.leads())) sweep(yield, {});
       // A measurement that is under way may have begun before the sweep.
-      for (int i = 0; i < 2 && is_asked && space_ != nullptr; ++i)
-        space_->refresh(yield, Instant::never());
+      for (int i = 0; i < 2 && is_asked; ++i) space_.refresh(yield, Instant::never());
       is_rewriting_ = is_rewrite_due() || is_asked;
       if (is_rewriting_) rewrite(yield, asked_for_all_ > finished_);
       is_rewriting_ = false;
@@ -139,12 +138,12 @@ bool Sweeper::is_rewrite_due() {
   if (has_ended && (erased >= kErasedForRewrite || marks::unusual("etcd.early_rewrite")))
     return true;
   // Such a rewrite frees at least as much as it writes.
-  const Space::Sizes sizes = space_ != nullptr ? space_->sizes() : Space::Sizes();
+  const Space::Sizes sizes = space_.sizes();
   return sizes.all - sizes.in_use >= std::max(sizes.in_use, kUnusedBytesForRewrite);
 }
 
 std::uint64_t Sweeper::worth_of_rewrite() {
-  const Space::Sizes sizes = space_ != nullptr ? space_->sizes() : Space::Sizes();
+  const Space::Sizes sizes = space_.sizes();
   return worth_of_garbage(live_.erased.count, sizes.all - sizes.in_use);
 }
 

@@ -22,8 +22,7 @@ namespace plumbline::etcd {
 class Sweeper {
  public:
   // REQUIRES: all live as long as the node, as this does.
-  Sweeper(World& world, replica::Group& group, LiveState& live, Executor& executor,
-          Space* space = nullptr);
+  Sweeper(World& world, replica::Group& group, LiveState& live, Executor& executor, Space& space);
 
   // Erases all unreadable records, or as many as the disks have space for. Returns the last reply,
   // which may be a failure or a denial.
@@ -51,7 +50,7 @@ class Sweeper {
   replica::Group& group_;
   LiveState& live_;
   Executor& executor_;
-  Space* space_;
+  Space& space_;
   bool is_rewriting_ = false;
   std::int64_t swept_ = 0;       // a compacted revision
   mvcc::Position resumes_at_;    // a sweep that has lacked space

@@ -43,11 +43,12 @@ std::shared_ptr<service::RaftFront> make_front(World& world, replica::Group& gro
 }
 
 Monitor::Monitor(std::shared_ptr<service::RaftFront> front, replica::Group& group,
-                 Executor& executor, const WatchService& watches, const Options& options)
+                 Executor& executor, const WatchService& watches, Space& space, const Options& options)
     : front_(std::move(front)),
       group_(group),
       watches_(watches),
       options_(options),
+      space_(space),
       scrapers_(std::make_shared<Clients>(Clients::Limits{.connections = kScrapersMax},
                                           group.options().notice)) {
   front_->check_forwarding(executor);
@@ -109,10 +110,7 @@ void Monitor::report_raft(service::MetricsText& text) const {
 }
 
 void Monitor::report_space(service::MetricsText& text) const {
-  const std::uint64_t bytes = group_.state().bytes();
-  const Space::Sizes sizes = space_ != nullptr
-                                 ? space_->sizes()
-                                 : Space::Sizes{bytes, bytes, options_.maintenance.quota_bytes};
+  const Space::Sizes sizes = space_.sizes();
   // The second name is that of older dashboards.
   for (const char* const name :
        {"etcd_mvcc_db_total_size_in_bytes", "etcd_debugging_mvcc_db_total_size_in_bytes"}) {

@@ -27,12 +27,10 @@ class Monitor {
  public:
   // REQUIRES: all of them live as long as the node, as this does.
   Monitor(std::shared_ptr<service::RaftFront> front, replica::Group& group, Executor& executor,
-          const WatchService& watches, const Options& options);
+          const WatchService& watches, Space& space, const Options& options);
 
   // Serves them, and no keys, at a further address. REQUIRES: the log is recovered.
   void serve_at(std::unique_ptr<Listener> listener);
-  // Without this, all space counts as in use. REQUIRES: it lives as long as the node.
-  void follow(Space& space) { space_ = &space; }
 
  private:
   void add_own_routes(http1::Server& http);
@@ -45,7 +43,7 @@ class Monitor {
   replica::Group& group_;
   const WatchService& watches_;
   const Options& options_;
-  Space* space_ = nullptr;
+  Space& space_;
   const std::shared_ptr<Clients> scrapers_;  // the clients of serve_at()
 };
 

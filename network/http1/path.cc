@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "nodes/base/percent.h"
+
 namespace plumbline::http1 {
 
 std::vector<std::string> split_path(BytesView path) {

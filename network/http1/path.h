@@ -6,12 +6,8 @@
 #include <vector>
 
 #include "nodes/base/bytes.h"
-#include "nodes/base/percent.h"
 
 namespace plumbline::http1 {
-
-using plumbline::decode_percent;
-using plumbline::encode_percent;
 
 // The parts between the slashes: "/a/b%2Fc" has "a" and "b%2Fc".
 std::vector<std::string> split_path(BytesView path);

@@ -5,6 +5,7 @@
 
 #include "network/http1/path.h"
 #include "network/http1/server_connection.h"
+#include "nodes/base/percent.h"
 #include "nodes/fiber/wait_for_room.h"
 
 namespace plumbline::http1 {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "network/http1/path.h"
+#include "nodes/base/percent.h"
 #include "nodes/fiber/read_in_room.h"
 
 namespace plumbline::controller {
@@ -40,7 +40,7 @@ http1::Response respond_with(Yield& yield, const Call& call, LongList list) {
   if (!first.next || call.number("limit")) {
     response.body = list.head + first.elements + list.tail;
     response.room = std::move(first.room);
-    if (first.next) response.headers.emplace_back("plum-next", http1::encode_percent(*first.next));
+    if (first.next) response.headers.emplace_back("plum-next", encode_percent(*first.next));
     return response;
   }
   response.chunks = [list = std::move(list), first = std::move(first)](

@@ -5,9 +5,6 @@
 
 namespace plumbline::real {
 
-using plumbline::parse_address;
-using plumbline::text_of;
-
 // Whether its host is a name, and not an IP address.
 bool has_name(const Address& address);
 // Whether only this machine reaches it. Looks a name up. Errors: the name cannot be resolved.

@@ -125,7 +125,7 @@ Status Client::Parts::run() {
   setup->ring.refused = [this](const Error& error) { halted = error; };
   setup->http.listening = [this](const Listener& listener) {
     setup->http.listen.port = real::local_address(listener).port;  // also after a restart
-    address = real::text_of(real::local_address(listener));
+    address = text_of(real::local_address(listener));
   };
   setup->http.report_process = [this](service::MetricsText& text) { meters->report(text); };
   setup->http.extend = [this](service::Front& front, ring::Node& own) {

@@ -2,7 +2,7 @@
 #include <memory>
 
 #include "nodes/base/hex.h"
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "real/plumbctl/commands.h"
 #include "real/plumbctl/members.h"
 #include "real/plumbctl/stores/table.h"
@@ -102,7 +102,7 @@ std::optional<std::string> why_down(const Store& store, const Cluster& cluster) 
   // A full leader hands over when it has to refuse a write.
   for (const Member& member : cluster.members) {
     if (member.node == cluster.leader && member.status)
-      return ask_readiness(store.session, {*real::parse_address(member.server)},
+      return ask_readiness(store.session, {*parse_address(member.server)},
                            "exclude=disk_space&include=quota");
   }
   return std::nullopt;
@@ -169,8 +169,7 @@ Report run_probe(Session& session, const std::string& target) {
     const http1::Reply& reply = replies[i];
     if (reply.status == 200) continue;
     const std::string why = reply.status == 0 ? reply.problem : reason_in(reply.body);
-    return {Outcome::kUnreachable,
-            real::text_of(session.servers()[i]) + " fails " + target + ": " + why};
+    return {Outcome::kUnreachable, text_of(session.servers()[i]) + " fails " + target + ": " + why};
   }
   return {Outcome::kDone, "ok\n"};
 }
@@ -205,7 +204,7 @@ Report group_status(const Store& store) {
   report.fields["members"] = std::move(members);
   Json silent = Json::array();
   for (const ServerStatus& server : cluster.silent) {
-    silent.push_back({{"server", real::text_of(server.address)}, {"problem", problem_of(server)}});
+    silent.push_back({{"server", text_of(server.address)}, {"problem", problem_of(server)}});
   }
   report.fields["unreachable"] = std::move(silent);
   return unless_down(std::move(report), disorder ? disorder : why_down(store, cluster));

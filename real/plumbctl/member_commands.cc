@@ -2,7 +2,7 @@
 #include <charconv>
 #include <memory>
 
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "real/plumbctl/commands.h"
 #include "real/plumbctl/members.h"
 #include "real/plumbctl/stores/table.h"
@@ -63,10 +63,10 @@ NewMember parse_new_member(const std::string& text) {
   const char* const end = text.data() + equals;
   const auto parsed = std::from_chars(text.data(), end, number);
   const auto address =
-      real::parse_address(std::string_view(text).substr(std::min(equals + 1, text.size())));
+      parse_address(std::string_view(text).substr(std::min(equals + 1, text.size())));
   const bool good =
       parsed.ec == std::errc() && parsed.ptr == end && number != 0 && address && address->port != 0;
-  if (good) return NewMember{NodeId(number), real::text_of(*address)};
+  if (good) return NewMember{NodeId(number), text_of(*address)};
   throw Failure{Outcome::kUsage, "\"" + text +
                                      "\" is not NODE=HOST:PORT, with the address where the other"
                                      " members reach the node"};

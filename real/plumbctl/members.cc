@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <tuple>
 
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "real/plumbctl/stores/table.h"
 #include "real/plumbctl/text.h"
 
@@ -73,7 +73,7 @@ Cluster cluster_of(const std::vector<ServerStatus>& servers, const wire::Status&
     for (const ServerStatus& server : servers) {
       if (!server.status || server.status->replica() != member.replica()) continue;
       added.status = *server.status;
-      added.server = real::text_of(server.address);
+      added.server = text_of(server.address);
     }
   };
   for (const wire::Member& member : best.members().voters()) add(member, "voter");
@@ -120,7 +120,7 @@ Report ask_leader(Session& session, const Cluster& seen,
     options.token = session.token();
     for (const Member& member : seen.members) {
       if (!member.status) continue;
-      const auto address = real::parse_address(member.server);
+      const auto address = parse_address(member.server);
       const client::Server server{member.node, *address};
       // The leader first, because a client begins with the first.
       const auto place =

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "nodes/base/json/json.h"
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "real/plumbctl/outcome.h"
 #include "real/plumbctl/text.h"
 
@@ -42,7 +42,7 @@ std::optional<std::string> check_release(const std::string& release) {
 void refuse_old_nodes(const std::vector<ServerStatus>& servers) {
   for (const ServerStatus& server : servers) {
     if (const auto problem = server.is_named ? check_age(server) : std::nullopt)
-      throw Failure{Outcome::kRefused, real::text_of(server.address) + " " + *problem};
+      throw Failure{Outcome::kRefused, text_of(server.address) + " " + *problem};
   }
 }
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "nodes/client/admin.h"
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "real/plumbctl/outcome.h"
 #include "real/plumbctl/text.h"
 
@@ -37,14 +37,14 @@ std::vector<Address> not_listed(const std::vector<ServerStatus>& servers) {
   std::set<std::uint32_t> answered;
   std::set<std::string> asked;
   for (const ServerStatus& server : servers) {
-    asked.insert(real::text_of(server.address));
+    asked.insert(text_of(server.address));
     if (server.status) answered.insert(server.status->node());
   }
   std::vector<Address> others;
   for (const ServerStatus& server : servers) {
     if (!server.status) continue;
     for (const wire::NodeAddresses& node : server.status->nodes()) {
-      const auto address = real::parse_address(node.for_clients());
+      const auto address = parse_address(node.for_clients());
       const bool is_new = address && answered.count(node.node()) == 0;
       if (is_new && asked.insert(node.for_clients()).second) others.push_back(*address);
     }
@@ -72,7 +72,7 @@ class Session::Survey {
     // A client that tries one server after the other must not spend its time on a silent one.
     std::stable_partition(
         session_.servers_.begin(), session_.servers_.end(),
-        [this](const Address& server) { return !requests_.contains(real::text_of(server)); });
+        [this](const Address& server) { return !requests_.contains(text_of(server)); });
     return servers;
   }
 
@@ -114,7 +114,7 @@ class Session::Survey {
     std::vector<Answer> all;
     std::vector<Answer> sent;
     for (const Address& address : addresses) {
-      Answer& answer = requests_[real::text_of(address)];
+      Answer& answer = requests_[text_of(address)];
       if (!answer) {
         answer = sent.emplace_back(std::make_shared<std::optional<ServerStatus>>());
         send(address, answer);
@@ -134,7 +134,7 @@ class Session::Survey {
     std::vector<ServerStatus> servers;
     for (std::size_t i = 0; i < all.size(); ++i) {
       servers.push_back(all[i]->value_or(silence_of(addresses[i])));
-      if (has_ended(all[i])) requests_.erase(real::text_of(addresses[i]));
+      if (has_ended(all[i])) requests_.erase(text_of(addresses[i]));
     }
     return servers;
   }
@@ -268,7 +268,7 @@ std::vector<diagnosis::Report> reports_of(const std::vector<ServerStatus>& serve
   std::vector<diagnosis::Report> reports;
   for (const ServerStatus& server : servers) {
     if (!server.status) continue;
-    reports.push_back(diagnosis::report_of(real::text_of(server.address), *server.status));
+    reports.push_back(diagnosis::report_of(text_of(server.address), *server.status));
     reports.back().is_named = server.is_named;
   }
   return reports;
@@ -304,7 +304,7 @@ std::vector<client::Server> reachable(const std::vector<ServerStatus>& servers) 
 }
 
 std::string problem_of(const ServerStatus& server) {
-  const std::string address = real::text_of(server.address);
+  const std::string address = text_of(server.address);
   const std::string& reason = server.status.error().detail;
   return reason.find(address) == reason.npos ? address + ": " + reason : reason;
 }
@@ -331,10 +331,10 @@ std::string why_no_leader(const std::vector<ServerStatus>& servers) {
   for (const ServerStatus& follower : servers) {
     if (!follower.status) continue;
     for (const wire::NodeAddresses& node : follower.status->nodes()) {
-      const auto address = real::parse_address(node.for_clients());
+      const auto address = parse_address(node.for_clients());
       if (!address || node.node() != follower.status->leader()) continue;
       const auto silent = std::ranges::find_if(servers, [&](const ServerStatus& server) {
-        return !server.status && real::text_of(server.address) == real::text_of(*address);
+        return !server.status && text_of(server.address) == text_of(*address);
       });
       if (silent == servers.end()) continue;
       return "node " + std::to_string(follower.status->node()) + " follows node " +

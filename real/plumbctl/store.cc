@@ -4,7 +4,7 @@
 #include <cstdlib>
 
 #include "nodes/base/typed_text.h"
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "real/plumbctl/old_nodes.h"
 #include "real/plumbctl/stores/table.h"
 
@@ -30,7 +30,7 @@ std::vector<diagnosis::Report> ask_ring(Session& session) {
   const std::vector<Address>& servers = session.servers();
   const auto replies = session.call_each(servers, {"GET", "/status"}, kPatience);
   for (std::size_t i = 0; i < servers.size(); ++i) {
-    if (auto report = diagnosis::report_of_ring(real::text_of(servers[i]), replies[i].body))
+    if (auto report = diagnosis::report_of_ring(text_of(servers[i]), replies[i].body))
       reports.push_back(std::move(*report));
   }
   return reports;
@@ -54,7 +54,7 @@ Store opened(Store store) {
 // For a server whose answer to GET /version names no kind of store.
 Failure failure_without_kind(const ServerStatus& server) {
   const int status = server.version.status;
-  const std::string address = real::text_of(server.address);
+  const std::string address = text_of(server.address);
   if (status == 200 || status == 404 || status == 501) {
     return {Outcome::kRefused, address + " names no store at /version; correct --servers, or let " +
                                    "the proxy pass that path. If it is a node of Plumbline, it " +

@@ -11,7 +11,6 @@
 // Bytes as people and scripts read and write them.
 namespace plumbline::ctl {
 
-using plumbline::to_hex;
 // White space is skipped. Nothing when there is another character, or half a byte.
 std::optional<Bytes> from_hex(std::string_view text);
 // An argument, with or without --hex. Errors: kInvalid, which names it as `what`.

@@ -2,7 +2,7 @@
 
 #include "nodes/base/json/json.h"
 #include "nodes/base/typed_text.h"
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "real/plumbctl/old_nodes.h"
 #include "real/plumbctl/text.h"
 #include "real/tls/expiry.h"
@@ -101,7 +101,7 @@ std::string Vitals::advice_for_full(std::uint32_t node, std::string_view store) 
 std::map<std::uint32_t, Address> Vitals::addresses() const {
   std::map<std::uint32_t, Address> all;
   for (const auto& [node, own] : nodes_) {
-    if (const auto address = real::parse_address(own.value("address", ""))) all[node] = *address;
+    if (const auto address = parse_address(own.value("address", ""))) all[node] = *address;
   }
   return all;
 }

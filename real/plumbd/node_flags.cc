@@ -29,7 +29,7 @@ Status check_addresses(const std::map<NodeId, Address>& book) {
     if (same == book.end()) continue;
     return invalid("nodes " + std::to_string(one->first.value) + " and " +
                    std::to_string(same->first.value) + " have the same address, " +
-                   real::text_of(one->second) + "; correct --peer or the peers file");
+                   text_of(one->second) + "; correct --peer or the peers file");
   }
   return {};
 }
@@ -44,7 +44,7 @@ Result<std::pair<NodeId, Address>> parse_peer(const std::string& text) {
   if (equals == std::string::npos || parsed.ptr != end || number == 0 || number == UINT32_MAX) {
     return invalid("write it as N=host:port, with N from 1 to 4294967294");
   }
-  const Result<Address> address = real::parse_address(lower_case(text.substr(equals + 1)));
+  const Result<Address> address = parse_address(lower_case(text.substr(equals + 1)));
   if (!address) return address.error();
   return std::pair(NodeId(number), *address);
 }
@@ -70,13 +70,13 @@ Result<std::map<NodeId, Address>> parse_peers(const std::vector<std::string>& te
 Result<Address> parse_listen_peers(const std::string& text, const std::map<NodeId, Address>& book,
                                    NodeId self, bool insecure) {
   if (const Status good = check_addresses(book); !good) return good.error();
-  if (text.empty()) return parse_listen("--peer", real::text_of(book.at(self)), insecure);
+  if (text.empty()) return parse_listen("--peer", text_of(book.at(self)), insecure);
   return parse_listen("--listen-peers", text, insecure);
 }
 
 // Other machines must not reach an unprotected node by accident.
 Result<Address> parse_listen(const char* flag, const std::string& text, bool insecure) {
-  const Result<Address> address = real::parse_address(text);
+  const Result<Address> address = parse_address(text);
   if (!address) return invalid(std::string(flag) + " " + text + ": " + address.error().detail);
   const auto loopback = real::is_loopback(*address);
   if (!loopback) {
@@ -101,7 +101,7 @@ void warn_of_hidden_names(const std::map<NodeId, Address>& book, NodeId self,
     if (!real::has_name(address) || address.host == "localhost") continue;
     const Result<bool> loopback = real::is_loopback(address);
     if (!loopback || !*loopback) continue;
-    log_notice(self, {.text = "cannot be reached from other machines at " + real::text_of(address) +
+    log_notice(self, {.text = "cannot be reached from other machines at " + text_of(address) +
                               ": this name is a loopback address here; correct /etc/hosts, or"
                               " listen on an IP address"});
   }

@@ -8,7 +8,7 @@
 #include <map>
 
 #include "nodes/trace/trace.h"
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
@@ -29,7 +29,7 @@ constexpr Duration kPublishTermEvery = milliseconds(5);
 std::string text_of(const std::map<NodeId, Address>& book) {
   std::string text;
   for (const auto& [node, address] : book) {
-    text += (text.empty() ? "" : ",") + std::to_string(node.value) + "=" + real::text_of(address);
+    text += (text.empty() ? "" : ",") + std::to_string(node.value) + "=" + text_of(address);
   }
   return text;
 }
@@ -40,7 +40,7 @@ Result<std::map<NodeId, Address>> parse_book(const std::string& text) {
     const std::size_t end = std::min(text.find(',', at), text.size());
     const std::size_t equals = text.find('=', at);
     if (equals >= end) return Error{Errc::kInvalid, "no address in " + text.substr(at, end - at)};
-    const auto address = real::parse_address(text.substr(equals + 1, end - equals - 1));
+    const auto address = parse_address(text.substr(equals + 1, end - equals - 1));
     if (!address) return address.error();
     book[NodeId(static_cast<std::uint32_t>(std::strtoul(text.c_str() + at, nullptr, 10)))] =
         *address;
@@ -74,7 +74,7 @@ Result<NodeProcess> understand(const scenarios::Systems& systems,
   auto scenario = scenarios::load_scenario(arguments[0]);
   if (!scenario) return scenario.error();
   if (const Status known = systems.complete(*scenario, arguments[0]); !known) return known.error();
-  const auto peers = real::parse_address(arguments[4]);
+  const auto peers = parse_address(arguments[4]);
   const auto book = parse_book(arguments[5]);
   const auto servers = parse_book(arguments[6]);
   if (!peers) return peers.error();
@@ -122,7 +122,7 @@ std::vector<std::string> node_arguments(const scenarios::ProcessContext& context
           std::to_string(context.node.value),
           context.data,
           std::to_string(context.cluster),
-          real::text_of(context.peers),
+          text_of(context.peers),
           text_of(context.book),
           text_of(servers)};
 }

@@ -28,7 +28,7 @@
 #include "nodes/client/kv_client.h"
 #include "nodes/fiber/fiber.h"
 #include "nodes/log/log_format.h"
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "scenarios/processes/store_process.h"
 #include "tests/bench/load.h"
 #include "tests/bench/measure.h"
@@ -84,7 +84,7 @@ struct Group {
     for (const auto& peer : processes) {
       flags.push_back("--peer");
       flags.push_back(std::to_string(peer->node().value) + "=" +
-                      real::text_of(peer->peers_address()));
+                      text_of(peer->peers_address()));
     }
     flags.insert(flags.end(), {"--cluster-id", "7"});
     for (std::uint32_t i = 1; i <= kMembers; ++i) {

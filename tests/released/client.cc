@@ -9,7 +9,7 @@
 
 #include "nodes/client/admin.h"
 #include "nodes/client/kv_client.h"
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/loop.h"
 
@@ -88,7 +88,7 @@ client::Options options_of(int argc, char** argv) {
   for (int i = 2; i < argc; ++i) {
     const std::string text = argv[i];
     const std::size_t equals = text.find('=');
-    const auto address = real::parse_address(std::string_view(text).substr(equals + 1));
+    const auto address = parse_address(std::string_view(text).substr(equals + 1));
     require(address.ok(), text);
     const NodeId node(static_cast<std::uint32_t>(std::stoul(text.substr(0, equals))));
     options.servers.push_back({node, *address});

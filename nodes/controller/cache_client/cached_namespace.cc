@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "network/http1/path.h"
 #include "network/http1/store_header.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/base/percent.h"
 #include "nodes/controller/cache_client/stream_reader.h"
 
 namespace plumbline::client {
@@ -62,7 +62,7 @@ void CachedNamespace::close() {
 }
 
 std::string CachedNamespace::path(const char* route) const {
-  return route + http1::encode_percent(options_.name);
+  return route + encode_percent(options_.name);
 }
 
 void CachedNamespace::follow(Yield& yield) {
@@ -85,7 +85,7 @@ void CachedNamespace::follow(Yield& yield) {
 
 http1::Request CachedNamespace::stream_request() const {
   http1::Request request{.method = "GET", .path = "/v1/stream"};
-  request.query = "state=1&namespace=" + http1::encode_percent(options_.name);
+  request.query = "state=1&namespace=" + encode_percent(options_.name);
   // The stream resumes after the last complete revision, so no change is lost between two streams.
   // In another store, that revision means nothing.
   if (view().loaded() && (store_of_view_ == 0 || store_of_view_ == requests_.store())) {
@@ -182,7 +182,7 @@ NamespaceOutcome CachedNamespace::get(Yield& yield, const std::string& key, Inst
     wanted_.set();  // a client that polls would not notice the outage otherwise
     return requests_.is_controller_down();
   };
-  const std::string query = "values=length&key=" + http1::encode_percent(key);
+  const std::string query = "values=length&key=" + encode_percent(key);
   const ControllerAnswer answer = requests_.read(
       yield, {.method = "GET", .path = path("/v1/kv/"), .query = query}, deadline, gives_up);
   const bool is_absent = answer.reply.status == kNotFound;
@@ -232,7 +232,7 @@ void CachedNamespace::catch_up_with(Yield& yield, const NamespaceOutcome& compar
 NamespaceOutcome CachedNamespace::increment(Yield& yield, const std::string& key,
                                             std::int64_t delta, Instant deadline) {
   const http1::Request request{.method = "POST",
-                               .path = path("/v1/increment/") + "/" + http1::encode_percent(key),
+                               .path = path("/v1/increment/") + "/" + encode_percent(key),
                                .body = "{\"delta\":" + std::to_string(delta) + "}"};
   const ControllerAnswer answer = requests_.write(yield, request, deadline);
   NamespaceOutcome outcome = outcome_of_write(answer);

@@ -1,8 +1,8 @@
 #include <utility>
 
 #include "network/http1/client.h"
-#include "network/http1/path.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/percent.h"
 #include "nodes/base/retry.h"
 #include "nodes/ring/codec.h"
 #include "nodes/ring/http/answers.h"
@@ -50,7 +50,7 @@ class HttpDiscovery final : public Discovery {
   }
 
   Result<hash_ring::Record> get_nodes(Yield& yield) override {
-    const http1::Reply reply = ask(yield, "GET", "/ring/" + http1::encode_percent(service_));
+    const http1::Reply reply = ask(yield, "GET", "/ring/" + encode_percent(service_));
     if (reply.status == 204) return hash_ring::Record();
     if (reply.status != 200) return error_of(reply);
     if (auto record = decode_record(reply.body)) return std::move(*record);
@@ -59,8 +59,7 @@ class HttpDiscovery final : public Discovery {
   }
 
   Status propose(Yield& yield, const hash_ring::Record& next) override {
-    const http1::Reply reply =
-        ask(yield, "PUT", "/ring/" + http1::encode_percent(service_), encode(next));
+    const http1::Reply reply = ask(yield, "PUT", "/ring/" + encode_percent(service_), encode(next));
     return reply.status == 200 ? Status() : error_of(reply);
   }
 
@@ -77,7 +76,7 @@ class HttpDiscovery final : public Discovery {
   Status delete_registration(Yield& yield) {
     // It may be stored although no answer has brought its id.
     if (Status known = id_.empty() ? post_registration(yield) : Status(); !known) return known;
-    const http1::Reply reply = ask(yield, "DELETE", "/node/" + http1::encode_percent(id_));
+    const http1::Reply reply = ask(yield, "DELETE", "/node/" + encode_percent(id_));
     return reply.status == 200 ? Status() : error_of(reply);
   }
 

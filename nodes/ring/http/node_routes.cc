@@ -1,11 +1,11 @@
 #include <optional>
 #include <utility>
 
-#include "network/http1/path.h"
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
 #include "nodes/base/marks.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/base/percent.h"
 #include "nodes/base/why.h"
 #include "nodes/ring/codec.h"
 #include "nodes/ring/http/answers.h"
@@ -53,7 +53,7 @@ json describe_member(const Node& node, NodeId id) {
 
 std::string describe_copy(const Node& node, const Entry& entry, std::uint64_t digest) {
   json object;
-  object["key"] = http1::encode_percent(entry.key);
+  object["key"] = encode_percent(entry.key);
   object["deleted"] = !entry.copy.value;
   object["digest"] = hex16(digest);
   for (const NodeId owner : node.local().plan_of(entry.key).readers.nodes) {

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "network/http1/path.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/percent.h"
 #include "nodes/controller/cache_client/controller_requests.h"
 #include "nodes/controller/node.h"
 #include "nodes/controller/restore.h"
@@ -75,8 +75,7 @@ std::optional<Bytes> describe_controller(Yield& yield, World& world, const Scena
     if (space["keys"] == 0) continue;
     space.erase("revision");
     text += dump_json(space) + "\n";
-    for (nlohmann::json entry :
-         get("/v1/kv/" + http1::encode_percent(space.value("namespace", "")))) {
+    for (nlohmann::json entry : get("/v1/kv/" + encode_percent(space.value("namespace", "")))) {
       entry.erase("revision");
       if (entry.contains("ttlMs")) entry["ttlMs"] = "some";
       text += dump_json(entry) + "\n";

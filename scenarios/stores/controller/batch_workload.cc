@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <map>
 
-#include "network/http1/path.h"
+#include "nodes/base/percent.h"
 #include "scenarios/stores/controller/controller_loop.h"
 #include "scenarios/stores/controller/typed_number.h"
 #include "scenarios/stores/controller/workloads.h"
@@ -58,7 +58,7 @@ class BatchClient final : public ControllerLoop {
 
   void list(Yield& yield) {
     http_.record(yield, Function::kTxn, "", steps_of({}),
-                 {"GET", "/v1/kv/" + http1::encode_percent(space_name())},
+                 {"GET", "/v1/kv/" + encode_percent(space_name())},
                  [&](const http1::Reply& reply) { return steps_of(numbers_in_list(reply)); });
   }
 

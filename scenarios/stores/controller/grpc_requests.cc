@@ -4,9 +4,9 @@
 #include <string_view>
 
 #include "network/controller/kv.pb.h"
-#include "network/http1/path.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/percent.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -38,8 +38,8 @@ Message with_names(const http1::Request& request) {
   if (!request.query.empty()) names += "/" + request.query.substr(kKeyParameter.size());
   const std::size_t slash = names.find('/');
   Message message;
-  message.set_namespace_(*http1::decode_percent(names.substr(0, slash)));
-  message.set_key(*http1::decode_percent(names.substr(slash + 1)));
+  message.set_namespace_(*decode_percent(names.substr(0, slash)));
+  message.set_key(*decode_percent(names.substr(slash + 1)));
   return message;
 }
 

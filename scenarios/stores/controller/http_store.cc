@@ -5,6 +5,7 @@
 
 #include "network/http1/path.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/percent.h"
 #include "nodes/base/retry.h"
 #include "scenarios/stores/controller/api/audit.h"
 #include "scenarios/stores/controller/grpc_requests.h"
@@ -51,15 +52,15 @@ void check_rights(api::Audit& audit, api::Index from, const std::string& secret,
   const std::vector<std::string> path = http1::split_path(request.path);
   if (path.size() < 3) return;
   const auto needs = request.method == "GET" ? controller::Needs::kRead : controller::Needs::kWrite;
-  audit.check_refusal(from, {secret, needs, *http1::decode_percent(path[2])}, request, status);
+  audit.check_refusal(from, {secret, needs, *decode_percent(path[2])}, request, status);
 }
 
 }  // namespace
 
 http1::Request key_request(const char* method, const std::string& space, const std::string& key) {
-  const std::string path = "/v1/kv/" + http1::encode_percent(space);
+  const std::string path = "/v1/kv/" + encode_percent(space);
   if (key == "keys" && std::string_view(method) == "GET") return {method, path, "key=keys"};
-  return {method, path + "/" + http1::encode_percent(key)};
+  return {method, path + "/" + encode_percent(key)};
 }
 
 http1::Request put_request(const std::string& space, const std::string& key, std::int64_t number) {

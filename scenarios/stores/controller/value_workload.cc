@@ -1,6 +1,6 @@
 #include <array>
 
-#include "network/http1/path.h"
+#include "nodes/base/percent.h"
 #include "scenarios/stores/controller/controller_loop.h"
 #include "scenarios/stores/controller/workloads.h"
 
@@ -35,8 +35,8 @@ class ValueClient final : public ControllerLoop {
   }
 
   void read_by_prefix(Yield& yield, const std::string& key) {
-    const http1::Request request{"GET", "/v1/kv/" + http1::encode_percent(space_name()),
-                                 "prefix=" + http1::encode_percent(stored_name(key))};
+    const http1::Request request{"GET", "/v1/kv/" + encode_percent(space_name()),
+                                 "prefix=" + encode_percent(stored_name(key))};
     http_.record(yield, Function::kGet, key, {}, request, [](const http1::Reply& reply) {
       Values found;
       for (const auto& [name, number] : numbers_in_list(reply)) found.push_back(number);

@@ -1,4 +1,4 @@
-#include "network/http1/path.h"
+#include "nodes/base/percent.h"
 #include "scenarios/stores/controller/controller_loop.h"
 #include "scenarios/stores/controller/workloads.h"
 
@@ -36,7 +36,7 @@ class VersionsClient final : public ControllerLoop {
   void restore(Yield& yield, Version version) {
     http_.record(yield, Function::kPut, key_, {version.number},
                  {.method = "POST",
-                  .path = "/v1/restore/" + http1::encode_percent(space_name()) + "/" + key_,
+                  .path = "/v1/restore/" + encode_percent(space_name()) + "/" + key_,
                   .body = "{\"revision\":" + std::to_string(version.revision) + "}"});
   }
 

@@ -1,9 +1,9 @@
 #include "scenarios/stores/ring/backup_workload.h"
 
 #include "network/http1/client.h"
-#include "network/http1/path.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/percent.h"
 #include "nodes/ring/http/http.h"
 #include "nodes/ring/node.h"
 #include "scenarios/stores/ring/node_status.h"
@@ -25,7 +25,7 @@ class RingBackupClient final : public BackupLoop {
 
   bool write_and_delete(Yield& yield, const std::string& key) override {
     if (write(yield, key) != checker::Outcome::kOk) return false;
-    return ask(yield, {"DELETE", "/kv/" + http1::encode_percent(key)});
+    return ask(yield, {"DELETE", "/kv/" + encode_percent(key)});
   }
 
   void back_up(Yield& yield, const Server& server, const std::string& name) override {

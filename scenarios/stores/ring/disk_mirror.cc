@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "network/http1/path.h"
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
+#include "nodes/base/percent.h"
 #include "nodes/ring/codec.h"
 
 namespace plumbline::scenarios {
@@ -84,7 +84,7 @@ class MirroredStorage final : public ring::Storage {
  private:
   void report(const std::string& call, const Bytes& name) const {
     hooks_.differs("finds other data in " + call + " than it has written, at the row " +
-                   http1::encode_percent(name));
+                   encode_percent(name));
   }
 
   const std::unique_ptr<ring::Storage> storage_;

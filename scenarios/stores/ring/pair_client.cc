@@ -6,9 +6,9 @@
 
 #include "checker/history/operation.h"
 #include "network/http1/client.h"
-#include "network/http1/path.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/percent.h"
 #include "nodes/base/retry.h"
 #include "nodes/ring/quorum/merger.h"
 #include "scenarios/cluster/cluster.h"
@@ -43,7 +43,7 @@ class RingClient : public ClientLoop {
                 const std::optional<Bytes>& value) {
     const std::size_t index =
         context_.recorder.invoked(context_.slot.id, function, key, {argument});
-    http1::Request request{.method = "DELETE", .path = "/kv/" + http1::encode_percent(key)};
+    http1::Request request{.method = "DELETE", .path = "/kv/" + encode_percent(key)};
     if (value) {
       const json object = {{"key", key}, {"value", encode_base64(*value)}};
       request = {.method = "POST", .path = "/kv", .body = dump_json(object)};
@@ -65,7 +65,7 @@ class RingClient : public ClientLoop {
   void read(Yield& yield, const std::string& key) {
     const std::size_t index = context_.recorder.invoked(context_.slot.id, Function::kRead, key, {});
     const http1::Reply reply =
-        ask(yield, {.method = "GET", .path = reads_at_ + http1::encode_percent(key)});
+        ask(yield, {.method = "GET", .path = reads_at_ + encode_percent(key)});
     std::optional<Bytes> value;
     if (reply.status == 200) {
       const json object = parse_json_text(reply.body);

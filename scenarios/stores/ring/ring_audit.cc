@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "network/http1/path.h"
 #include "nodes/base/hash.h"
+#include "nodes/base/percent.h"
 #include "nodes/ring/codec.h"
 
 namespace plumbline::scenarios {
@@ -59,7 +59,7 @@ void RingAudit::object(const char* property, NodeId node, const std::string& wha
 
 std::string RingAudit::name_copy(const Bytes& key, const Version& version) {
   return "version " + std::to_string(version.time) + "." + std::to_string(version.counter) +
-         " of the key " + http1::encode_percent(key.substr(0, kShownKeyBytes));
+         " of the key " + encode_percent(key.substr(0, kShownKeyBytes));
 }
 
 RingAudit::Version RingAudit::KeyFacts::acknowledged_before(TrueTime time) const {

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "network/http1/effect.h"
-#include "network/http1/path.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/percent.h"
 #include "nodes/ring/codec.h"
 #include "nodes/ring/options.h"
 #include "scenarios/stores/ring/judging_client.h"
@@ -31,7 +31,7 @@ class RoutesClient final : public JudgingClient {
  private:
   using Request = http1::Request;
 
-  static std::string path_of(const Bytes& key) { return "/kv/" + http1::encode_percent(key); }
+  static std::string path_of(const Bytes& key) { return "/kv/" + encode_percent(key); }
   static Request put_of(const Bytes& key, const Bytes& value) {
     const nlohmann::json object = {{"key", key}, {"value", encode_base64(value)}};
     return {.method = "POST", .path = "/kv", .body = dump_json(object)};
@@ -96,7 +96,7 @@ class RoutesClient final : public JudgingClient {
   }
 
   void read_copy(Yield& yield, const Bytes& key) {
-    const auto reply = expect(yield, {"GET", "/copies/" + http1::encode_percent(key)}, {200, 404});
+    const auto reply = expect(yield, {"GET", "/copies/" + encode_percent(key)}, {200, 404});
     if (reply.status != 200) return;
     require(keys_[key].may_have_been(decode_base64(object_in(reply).value("value", "?"))),
             "the key has never had that value");

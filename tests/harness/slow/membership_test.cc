@@ -7,7 +7,7 @@
 
 #include "nodes/client/admin.h"
 #include "nodes/client/kv_client.h"
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "scenarios/processes/store_process.h"
 #include "tests/harness/slow/support.h"
 #include "tests/real/support.h"
@@ -41,7 +41,7 @@ class MembershipTest : public ::testing::Test {
   void start(NodeId node, std::vector<std::string> flags, NodeId last_known = kJoiner) {
     for (const auto& peer : processes_) {
       if (peer->node() > last_known) continue;
-      const std::string address = real::text_of(peer->peers_address());
+      const std::string address = text_of(peer->peers_address());
       flags.insert(flags.end(), {"--peer", std::to_string(peer->node().value) + "=" + address});
     }
     flags.insert(flags.end(), {"--members", "1,2,3", "--election-timeout-ms", election_ms(node),
@@ -172,7 +172,7 @@ TEST_F(MembershipTest, ANodeJoinsWhoseAddressNobodyKnewAtTheStart) {
     ASSERT_TRUE(waiting);
     EXPECT_EQ(waiting->last_index(), 0U) << "nobody can reach it";
   });
-  std::ofstream(peers) << "4=" << real::text_of(process(kJoiner).peers_address()) << "\n";
+  std::ofstream(peers) << "4=" << text_of(process(kJoiner).peers_address()) << "\n";
   for (std::uint32_t i = 1; i <= kMembers; ++i) process(NodeId(i)).signal(SIGHUP);
   run([&](World& world, Yield& yield, const client::Options& options) {
     client::Admin admin(world, options);

@@ -6,7 +6,7 @@
 
 #include <array>
 
-#include "network/http1/path.h"
+#include "nodes/base/percent.h"
 #include "sim/world.h"
 
 namespace plumbline::http1 {

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "scenarios/processes/store_process.h"
 
 namespace plumbline::harness {
@@ -20,9 +20,9 @@ inline void set_replica_flags(StoreProcess& process, std::vector<std::string> fl
       "--data",
       std::filesystem::path(process.log()).replace_extension().string(),
       "--listen-peers",
-      real::text_of(process.peers_address()),
+      text_of(process.peers_address()),
       "--listen",
-      real::text_of(process.clients_address())};
+      text_of(process.clients_address())};
   arguments.insert(arguments.end(), flags.begin(), flags.end());
   process.set_arguments(std::move(arguments));
 }

@@ -1,8 +1,8 @@
 #include "real/plumbctl/stores/controller/controller.h"
 
-#include "network/http1/path.h"
 #include "nodes/base/json/json.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/base/percent.h"
 #include "real/plumbctl/stores/wording.h"
 
 namespace plumbline::ctl::controller {
@@ -13,9 +13,9 @@ std::unique_ptr<Keys> refuse_plain_keys(const Store& /*store*/) {
 
 Answer increment(Remote& remote, const Bytes& key, std::int64_t delta) {
   if (!remote.space()) return {Outcome::kUsage, kNeedsNamespace};
-  const http1::Reply reply = remote.post(
-      "/v1/increment/" + http1::encode_percent(*remote.space()) + "/" + http1::encode_percent(key),
-      {{"delta", delta}});
+  const http1::Reply reply =
+      remote.post("/v1/increment/" + encode_percent(*remote.space()) + "/" + encode_percent(key),
+                  {{"delta", delta}});
   return {.revision = parse_number<std::uint64_t>(reply.header("plum-revision")).value_or(0),
           .value = parse_json_or_throw<Remote::Json>(reply.body).at("value").get<std::string>()};
 }

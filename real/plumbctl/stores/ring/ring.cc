@@ -9,9 +9,9 @@
 
 #include "network/http1/client.h"
 #include "network/http1/effect.h"
-#include "network/http1/path.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/percent.h"
 #include "nodes/base/retry.h"
 #include "real/asio/address.h"
 #include "real/plumbctl/table.h"
@@ -83,7 +83,7 @@ Answer ask(Session& session, const http1::Request& request) {
   return answer_to(request, ask_one(session, request));
 }
 
-std::string path_of(const Bytes& key) { return "/kv/" + http1::encode_percent(key); }
+std::string path_of(const Bytes& key) { return "/kv/" + encode_percent(key); }
 
 class RingKeys final : public Keys {
  public:

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "nodes/base/json/json.h"
-#include "real/asio/address.h"
+#include "nodes/world/address.h"
 #include "real/plumbctl/stores/ring/ring.h"
 #include "real/plumbctl/table.h"
 #include "real/plumbctl/vitals.h"
@@ -51,14 +51,14 @@ struct Reports {
   void ask(Session& session, const std::vector<Address>& addresses, bool are_named) {
     const auto replies = session.call_each(addresses, {"GET", "/status"}, kStatusPatience);
     for (std::size_t i = 0; i < addresses.size(); ++i) {
-      if (auto report = diagnosis::report_of_ring(real::text_of(addresses[i]), replies[i].body))
+      if (auto report = diagnosis::report_of_ring(text_of(addresses[i]), replies[i].body))
         all.emplace_back(std::move(*report)).is_named = are_named;
     }
     for (std::size_t i = 0; i < addresses.size(); ++i) take(addresses[i], replies[i]);
   }
 
   void take(const Address& server, const http1::Reply& reply) {
-    const std::string address = real::text_of(server);
+    const std::string address = text_of(server);
     Json status = parse_json_text<Json>(reply.body);
     const auto report = std::ranges::find(all, address, &diagnosis::Report::server);
     if (report == all.end() || !report->waits_for.empty()) {

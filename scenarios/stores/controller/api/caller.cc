@@ -4,9 +4,9 @@
 #include <array>
 #include <limits>
 
-#include "network/http1/path.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/base/percent.h"
 #include "scenarios/spec/timeouts.h"
 #include "scenarios/stores/controller/grpc_requests.h"
 
@@ -34,7 +34,7 @@ std::string first_difference(const json& shown, const json& expected) {
 
 void Exchange::add_parameter(const char* name, const std::string& value) {
   if (!request.query.empty()) request.query += '&';
-  request.query += name + ("=" + http1::encode_percent(value));
+  request.query += name + ("=" + encode_percent(value));
 }
 
 void Exchange::add_parameter(const char* name, std::uint64_t value) {
@@ -48,8 +48,8 @@ Revision Exchange::revision_in(const char* header) const {
 }
 
 std::string path_of(const char* route, const std::string& space, const std::string& key) {
-  const std::string path = route + http1::encode_percent(space);
-  return key.empty() ? path : path + "/" + (key == "k/1" ? key : http1::encode_percent(key));
+  const std::string path = route + encode_percent(space);
+  return key.empty() ? path : path + "/" + (key == "k/1" ? key : encode_percent(key));
 }
 
 json value_to_json(const std::optional<namespaces::Value>& value) {

@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "network/controller/kv.pb.h"
-#include "network/http1/path.h"
 #include "network/http2/call.h"
+#include "nodes/base/percent.h"
 #include "scenarios/stores/controller/api/operations.h"
 
 namespace plumbline::scenarios::api {
@@ -80,7 +80,7 @@ bool list_page(Caller& caller, const Claim& claim, Query& query) {
   });
   if (!is_possible || exchange.reply.status != 200) return false;
 
-  const std::string next = http1::decode_percent(exchange.reply.header("plum-next")).value_or("");
+  const std::string next = decode_percent(exchange.reply.header("plum-next")).value_or("");
   json expected = json::array();
   for (const Version* const version : model.list(claim.space, shown)) {
     const std::string& key = version->key;

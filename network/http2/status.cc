@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
+#include "nodes/base/parse_number.h"
 #include "nodes/base/percent.h"
 #include "nodes/base/why.h"
 
@@ -25,13 +25,8 @@ constexpr std::array<Unit, 6> kUnits = {{{'n', 1},
                                          {'H', 3'600'000'000'000}}};
 
 // The number that is the whole text. Nothing for signs, other characters and too many digits.
-std::optional<std::int64_t> parse_number(std::string_view text) {
-  std::int64_t number = 0;
-  const bool digits =
-      std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
-  const auto end = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (!digits || text.empty() || end.ec != std::errc()) return std::nullopt;
-  return number;
+std::optional<std::int64_t> parse_digits(std::string_view text) {
+  return text.starts_with('-') ? std::nullopt : parse_number<std::int64_t>(text);
 }
 
 }  // namespace
@@ -72,7 +67,7 @@ std::string encode_timeout(Duration timeout) {
 
 std::optional<Duration> decode_timeout(std::string_view text) {
   if (text.size() < 2 || text.size() > kTimeoutDigitsMax + 1) return std::nullopt;
-  const std::optional<std::int64_t> count = parse_number(text.substr(0, text.size() - 1));
+  const std::optional<std::int64_t> count = parse_digits(text.substr(0, text.size() - 1));
   const auto* const unit = std::find_if(kUnits.begin(), kUnits.end(),
                                         [&](const Unit& one) { return one.letter == text.back(); });
   if (!count || unit == kUnits.end()) return std::nullopt;
@@ -80,7 +75,7 @@ std::optional<Duration> decode_timeout(std::string_view text) {
 }
 
 GrpcCode decode_code(std::string_view text) {
-  const std::optional<std::int64_t> number = parse_number(text);
+  const std::optional<std::int64_t> number = parse_digits(text);
   constexpr auto kLast = static_cast<std::int64_t>(GrpcCode::kUnauthenticated);
   return number && *number <= kLast ? static_cast<GrpcCode>(*number) : GrpcCode::kUnknown;
 }

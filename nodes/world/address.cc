@@ -1,6 +1,6 @@
 #include "nodes/world/address.h"
 
-#include <charconv>
+#include "nodes/base/parse_number.h"
 
 namespace plumbline {
 namespace {
@@ -21,18 +21,14 @@ Result<Address> parse_address(std::string_view text) {
   const std::size_t colon = text.rfind(':');
   if (colon == text.npos) return bad;
   std::string_view host = text.substr(0, colon);
-  const std::string_view port = text.substr(colon + 1);
+  const auto port = parse_number<std::uint16_t>(text.substr(colon + 1));
   if (host.size() >= 2 && host.front() == '[' && host.back() == ']') {
     host = host.substr(1, host.size() - 2);
   } else if (host.find(':') != host.npos) {
     return bad;
   }
-  Address address{std::string(host), 0};
-  const auto parsed = std::from_chars(port.data(), port.data() + port.size(), address.port);
-  if (host.empty() || parsed.ec != std::errc() || parsed.ptr != port.data() + port.size()) {
-    return bad;
-  }
-  return address;
+  if (host.empty() || !port) return bad;
+  return Address{std::string(host), *port};
 }
 
 std::string text_of(const Address& address) {

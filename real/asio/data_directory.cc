@@ -17,12 +17,6 @@
 namespace plumbline::real {
 namespace {
 
-Result<std::unique_ptr<Descriptor>> open_plain(const std::string& name, int flags) {
-  const int number = ::open(name.c_str(), flags | O_CLOEXEC | O_NOFOLLOW, 0640);
-  if (number < 0) return disk_error("open " + name, errno);
-  return std::make_unique<Descriptor>(number, name);
-}
-
 // Over what the file holds already: a full disk has room for that.
 Status write_synced(const std::string& name, const std::string& text) {
   const auto file = open_plain(name, O_WRONLY | O_CREAT);

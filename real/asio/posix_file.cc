@@ -40,6 +40,12 @@ auto uninterrupted(Call call) {
 
 Descriptor::~Descriptor() { ::close(number_); }
 
+Result<std::unique_ptr<Descriptor>> open_plain(const std::string& name, int flags) {
+  const int number = ::open(name.c_str(), flags | O_CLOEXEC | O_NOFOLLOW, 0640);
+  if (number < 0) return disk_error("open " + name, errno);
+  return std::make_unique<Descriptor>(number, name);
+}
+
 Result<std::size_t> read_at(const Descriptor& file, std::uint64_t offset, std::span<char> into) {
   std::size_t done = 0;
   while (done < into.size()) {

@@ -28,6 +28,9 @@ class Descriptor {
   const std::string name_;
 };
 
+// Follows no link at the end of `name`. A new file gets the mode 0640.
+Result<std::unique_ptr<Descriptor>> open_plain(const std::string& name, int flags);
+
 // The calls of the kernel, each repeated until it has done all or failed. None retries a failed
 // sync.
 Result<std::size_t> read_at(const Descriptor& file, std::uint64_t offset, std::span<char> into);

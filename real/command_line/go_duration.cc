@@ -1,8 +1,9 @@
 #include "real/command_line/go_duration.h"
 
-#include <charconv>
 #include <cmath>
 #include <map>
+
+#include "nodes/base/parse_number.h"
 
 namespace plumbline {
 
@@ -18,12 +19,10 @@ std::optional<Duration> parse_go_duration(std::string_view text) {
     const std::string_view digits = text.substr(0, text.find_first_not_of(kDigits));
     text.remove_prefix(digits.size());
     const auto unit = units.find(text.substr(0, text.find_first_of(kDigits)));
-    double number = 0;
-    const char* const end = digits.data() + digits.size();
-    const auto parsed = std::from_chars(digits.data(), end, number);
-    if (parsed.ec != std::errc() || parsed.ptr != end || unit == units.end()) return std::nullopt;
+    const auto number = parse_number<double>(digits);
+    if (!number || unit == units.end()) return std::nullopt;
     text.remove_prefix(unit->first.size());
-    sum += number * unit->second;
+    sum += *number * unit->second;
   } while (!text.empty());
   return sum <= kNanosecondsMax ? std::optional(Duration{std::llround(sum)}) : std::nullopt;
 }

@@ -1,7 +1,7 @@
 #include <algorithm>
-#include <charconv>
 #include <memory>
 
+#include "nodes/base/parse_number.h"
 #include "nodes/world/address.h"
 #include "real/plumbctl/commands.h"
 #include "real/plumbctl/members.h"
@@ -59,14 +59,11 @@ struct NewMember {
 
 NewMember parse_new_member(const std::string& text) {
   const std::size_t equals = std::min(text.find('='), text.size());
-  std::uint32_t number = 0;
-  const char* const end = text.data() + equals;
-  const auto parsed = std::from_chars(text.data(), end, number);
+  const std::uint32_t number = parse_number<std::uint32_t>(text.substr(0, equals)).value_or(0);
   const auto address =
       parse_address(std::string_view(text).substr(std::min(equals + 1, text.size())));
-  const bool good =
-      parsed.ec == std::errc() && parsed.ptr == end && number != 0 && address && address->port != 0;
-  if (good) return NewMember{NodeId(number), text_of(*address)};
+  if (number != 0 && address && address->port != 0)
+    return NewMember{NodeId(number), text_of(*address)};
   throw Failure{Outcome::kUsage, "\"" + text +
                                      "\" is not NODE=HOST:PORT, with the address where the other"
                                      " members reach the node"};

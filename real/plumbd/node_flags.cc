@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstdint>
 #include <cstring>
 
 #include "nodes/base/lower_case.h"
+#include "nodes/base/parse_number.h"
 #include "nodes/service/access/rights.h"
 #include "real/asio/address.h"
 #include "real/asio/typed_file.h"
@@ -38,10 +38,8 @@ Status check_addresses(const std::map<NodeId, Address>& book) {
 
 Result<std::pair<NodeId, Address>> parse_peer(const std::string& text) {
   const std::size_t equals = text.find('=');
-  std::uint32_t number = 0;
-  const char* const end = text.data() + std::min(equals, text.size());
-  const auto parsed = std::from_chars(text.data(), end, number);
-  if (equals == std::string::npos || parsed.ptr != end || number == 0 || number == UINT32_MAX) {
+  const std::uint32_t number = parse_number<std::uint32_t>(text.substr(0, equals)).value_or(0);
+  if (equals == std::string::npos || number == 0 || number == UINT32_MAX) {
     return invalid("write it as N=host:port, with N from 1 to 4294967294");
   }
   const Result<Address> address = parse_address(lower_case(text.substr(equals + 1)));

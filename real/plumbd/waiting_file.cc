@@ -23,14 +23,11 @@ void WaitingFile::write(const wire::Status& status) {
   std::string bytes = status.SerializeAsString();
   if (bytes == written_) return;
   const std::string aside = name_ + ".new";
-  const int number =
-      ::open(aside.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0640);
-  if (number < 0) return;
-  auto file = std::make_unique<real::Descriptor>(number, aside);
-  if (::flock(number, LOCK_EX | LOCK_NB) != 0 || !real::write_at(*file, 0, bytes) ||
-      std::rename(aside.c_str(), name_.c_str()) != 0)
+  auto file = real::open_plain(aside, O_WRONLY | O_CREAT | O_TRUNC);
+  if (!file || ::flock((*file)->number(), LOCK_EX | LOCK_NB) != 0 ||
+      !real::write_at(**file, 0, bytes) || std::rename(aside.c_str(), name_.c_str()) != 0)
     return;
-  locked_ = std::move(file);
+  locked_ = std::move(*file);
   written_ = std::move(bytes);
 }
 

@@ -4,18 +4,13 @@
 #include <iterator>
 
 #include "nodes/base/assert.h"
+#include "nodes/base/big_endian.h"
 #include "nodes/base/little_endian.h"
 
 namespace plumbline::partition {
 namespace {
 
 constexpr std::size_t kRowHeadBytes = 16;
-
-Bytes big_endian(std::uint64_t number) {
-  Bytes bytes;
-  append_number(bytes, __builtin_bswap64(number));
-  return bytes;
-}
 
 }  // namespace
 

@@ -1,12 +1,12 @@
 #include "real/plumbd/stores/etcd/dkv_variables.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "nodes/base/parse_number.h"
 #include "nodes/base/typed_text.h"
 #include "real/asio/address.h"
 #include "real/command_line/parse.h"
@@ -37,10 +37,7 @@ Result<std::string> read(const std::string& name, const std::string& example) {
 Result<std::uint16_t> read_port(const std::string& name, const std::string& example) {
   const Result<std::string> text = read(name, example);
   if (!text) return text.error();
-  std::uint16_t port = 0;
-  const char* const end = text->data() + text->size();
-  const auto parsed = std::from_chars(text->data(), end, port);
-  if (parsed.ec == std::errc() && parsed.ptr == end && port != 0) return port;
+  if (const auto port = parse_number<std::uint16_t>(*text); port && *port != 0) return *port;
   return bad_variable(name + " " + *text + " is no port; use a number from 1 to 65535");
 }
 

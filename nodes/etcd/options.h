@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,7 +10,6 @@
 #include "nodes/etcd/maintenance/maintenance_options.h"
 #include "nodes/etcd/members/member_options.h"
 #include "nodes/etcd/state/slicing.h"
-#include "nodes/service/front/metrics_text.h"
 #include "nodes/service/lease/leases.h"
 #include "nodes/service/watch/watches.h"
 #include "nodes/storage/engine.h"
@@ -32,10 +30,6 @@ struct Options {
 
   // Maintenance.
   MaintenanceOptions maintenance = {};
-
-  // HTTP.
-  // Adds to /metrics what only the environment knows. May be absent.
-  std::function<void(service::MetricsText&)> report_process = {};
 
   AccountOptions accounts;
   std::vector<std::string> origins = {};  // for /v0; see access::OriginPolicy

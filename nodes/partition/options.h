@@ -13,13 +13,6 @@
 #include "nodes/partition/state_store/stores.h"
 #include "nodes/raft/types.h"
 
-namespace plumbline::placement {
-class Registry;
-}
-namespace plumbline::planner {
-struct Plan;
-}
-
 namespace plumbline::partition {
 
 // The timeout of a call between nodes, during which the called group may have to elect a leader.
@@ -67,8 +60,6 @@ struct Options {
   std::string zone = {};
   // Of the node's disk. Without it, the planner learns only that a disk is full.
   std::function<std::uint64_t()> free_bytes = {};
-  // Sees each plan, with the reasons of its steps, before they begin.
-  std::function<void(const placement::Registry&, const planner::Plan&)> on_plan = {};
 };
 
 // The job that creates the store, without its replicas.

@@ -75,7 +75,6 @@ bool PlannerLoop::begin_steps(Yield& yield) {
   const Instant now = context_.world.clock.now();
   const planner::Plan plan = planner::make_plan(context_.registry(), observer_->survey(now));
   loads_ = plan.loads;
-  if (context_.options.on_plan) context_.options.on_plan(context_.registry(), plan);
   std::vector<mkv::Call> calls;
   for (const planner::Step& step : plan.steps) {
     observer_->note_begun(now, step);

@@ -196,9 +196,9 @@ Status Client::Parts::run_once() {
   world->start([&](World& machine) {
     World& ports = meters.emplace(machine, options.data).world();
     meters->watch_certificates([this] { return tls.check_certificates(); });
-    auto own = std::make_unique<ring::Node>(ports, setup->ring,
-                                            make_parts(options, *setup, *world, &ports),
-                                            [&] { become_ready(starting, **directory); });
+    auto own =
+        std::make_unique<ring::Node>(ports, setup->ring, make_parts(options, *setup, *world, ports),
+                                     [&] { become_ready(starting, **directory); });
     starting = own.get();
     return own;
   });

@@ -121,8 +121,7 @@ Result<Setup> understand(const Options& options) {
 }
 
 ring::Parts make_parts(const Options& options, const Setup& setup, real::AsioWorld& asio,
-                       World* ports) {
-  World& world = ports != nullptr ? *ports : asio.world();
+                       World& world) {
   ring::Parts parts;
   if (options.make_storage) parts.storage = options.make_storage(world);
   if (!parts.storage) {

@@ -22,9 +22,8 @@ struct Setup {
 // Errors: kInvalid, with a line for the operator.
 Result<Setup> understand(const Options& options);
 
-// The application's parts, and defaults for the others. They use `ports`, or those of `asio` if
-// that is null.
+// The application's parts, and defaults for the others. They use the ports of `world`.
 ring::Parts make_parts(const Options& options, const Setup& setup, real::AsioWorld& asio,
-                       World* ports = nullptr);
+                       World& world);
 
 }  // namespace plumbline::embed

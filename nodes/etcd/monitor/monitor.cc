@@ -43,7 +43,8 @@ std::shared_ptr<service::RaftFront> make_front(World& world, replica::Group& gro
 }
 
 Monitor::Monitor(std::shared_ptr<service::RaftFront> front, replica::Group& group,
-                 Executor& executor, const WatchService& watches, Space& space, const Options& options)
+                 Executor& executor, const WatchService& watches, Space& space,
+                 const Options& options)
     : front_(std::move(front)),
       group_(group),
       watches_(watches),
@@ -87,7 +88,6 @@ void Monitor::report(service::MetricsText& text) const {
   report_space(text);
   report_store(text);
   report_traffic(front_->traffic(), text);
-  if (options_.report_process) options_.report_process(text);
 }
 
 void Monitor::report_raft(service::MetricsText& text) const {

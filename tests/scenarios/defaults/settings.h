@@ -82,15 +82,15 @@ class Settings {
   PLUMB_FIELDS(etcd::AccountOptions, draw_secret, are_required, bcrypt_cost, token_ttl, signer)
   PLUMB_FIELDS(etcd::Slicing, records, pause, large_commit_bytes)
   PLUMB_FIELDS(etcd::Options, engine, watches, members, requests, connections, progress_interval,
-               maintenance, report_process, accounts, origins, lease_checkpoint_interval, slicing,
-               has_gateway, key_index_bytes)
+               maintenance, accounts, origins, lease_checkpoint_interval, slicing, has_gateway,
+               key_index_bytes)
   PLUMB_FIELDS(controller::Options, admin_token, origins, history_age, history_bytes,
                shared_event_bytes, page_bytes, streams_max)
   PLUMB_FIELDS(planner::Limits, partition_bytes_max, move_bytes_per_second, rebuild_after,
                settle_time, round)
   PLUMB_FIELDS(partition::Options, split_at, policy, stages, replicas, gateway, token, queue_max,
                data_rate, control_rate, patience, functions, stage_kinds, make_store, on_apply,
-               origins, proxy_time, has_planner, planner, zone, free_bytes, on_plan)
+               origins, proxy_time, has_planner, planner, zone, free_bytes)
   PLUMB_FIELDS(quorum::Quorums, read, write)
   PLUMB_FIELDS(ring::Options, self, addresses, founders, book, replaces, copies, quorums, points,
                hash, merger, timeout, tombstone_ttl, interval, page_bytes, requests_max,

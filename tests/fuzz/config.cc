@@ -9,7 +9,8 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace plumbline::process;
-  const auto flags = parse_etcd_config({reinterpret_cast<const char*>(data), size});
+  ConfigLines lines;
+  const auto flags = parse_etcd_config({reinterpret_cast<const char*>(data), size}, lines);
   if (!flags) {
     PLUMB_ASSERT(flags.error().detail.find('\n') == std::string::npos);
     return 0;

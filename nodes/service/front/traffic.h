@@ -58,7 +58,6 @@ class Traffic {
 
   // REQUIRES: clock and servers live as long as the node, as this does.
   explicit Traffic(const Clock& clock) : clock_(clock) {}
-  Traffic(const Clock& clock, http2::Server& server) : clock_(clock) { count_calls(server); }
 
   // Also counts the calls that earlier wrappers of the server refuse.
   void count_calls(http2::Server& server);

@@ -161,11 +161,6 @@ Status add_config_section(const YAML::Node& map, const std::string& section, Con
 
 }  // namespace
 
-Result<ConfigFlags> parse_etcd_config(std::string text) {
-  ConfigLines lines;
-  return parse_etcd_config(std::move(text), lines);
-}
-
 Result<ConfigFlags> parse_etcd_config(std::string text, ConfigLines& lines) {
   Result<std::string> decoded = decode_typed_text(text);
   if (!decoded) return Error{Errc::kInvalid, "it " + decoded.error().detail};

@@ -10,10 +10,10 @@ namespace plumbline::process {
 // Values by the first of EtcdSetting::flags().
 using ConfigFlags = std::map<std::string, std::string>;
 
-// Translates the text of etcd's --config-file to flags. Errors: kInvalid, with the line if known.
-Result<ConfigFlags> parse_etcd_config(std::string text);
-// The same, with the number of the line that sets each flag.
+// The number of the line that sets each flag.
 using ConfigLines = std::map<std::string, int>;
+
+// Translates the text of etcd's --config-file to flags. Errors: kInvalid, with the line if known.
 Result<ConfigFlags> parse_etcd_config(std::string text, ConfigLines& lines);
 
 }  // namespace plumbline::process

@@ -5,6 +5,7 @@
 
 #include "network/http2/session_call.h"
 #include "nodes/base/assert.h"
+#include "nodes/base/percent.h"
 #include "nodes/base/why.h"
 
 namespace plumbline::http2 {
@@ -120,7 +121,8 @@ void Session::read_response(Call& call, bool last) {
   const std::string* const code = http2::find(call.headers, "grpc-status");
   const std::string& type = value_of(call.headers, "content-type");
   if (last && code != nullptr) {
-    GrpcStatus status{decode_code(*code), percent_decode(value_of(call.headers, "grpc-message"))};
+    GrpcStatus status{decode_code(*code),
+                      decode_percent_leniently(value_of(call.headers, "grpc-message"))};
     end(call, std::move(status), take_metadata(call.headers));
   } else if (last || http != "200") {
     abort(call.id, status_of_http(http));

@@ -54,8 +54,6 @@ std::string percent_encode(std::string_view text) {
   return encode_percent_except(text, [](char c) { return c >= ' ' && c <= '~' && c != '%'; });
 }
 
-std::string percent_decode(std::string_view text) { return decode_percent_leniently(text); }
-
 std::string encode_timeout(Duration timeout) {
   const std::int64_t ns = std::max<std::int64_t>(timeout.ns, 1);
   for (const Unit& unit : kUnits) {

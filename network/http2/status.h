@@ -54,9 +54,8 @@ Metadata to_metadata(const GrpcStatus& status);
 // The first value under `name`; nullptr when there is none.
 const std::string* find(const Metadata& metadata, std::string_view name);
 
-// `grpc-message`: UTF-8 in printable ASCII. A malformed escape is kept as it is.
+// `grpc-message`: UTF-8 in printable ASCII. decode_percent_leniently() reads it.
 std::string percent_encode(std::string_view text);
-std::string percent_decode(std::string_view text);
 
 // `grpc-timeout`: up to eight digits and a unit. Times are rounded up to what can be written.
 std::string encode_timeout(Duration timeout);

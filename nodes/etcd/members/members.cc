@@ -3,6 +3,7 @@
 #include <limits>
 #include <utility>
 
+#include "nodes/base/host.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/etcd/members/url.h"
 
@@ -65,7 +66,7 @@ std::optional<Address> Members::client_address_of(ReplicaId member) const {
   if (known == nullptr) return std::nullopt;
   // Members call each other by TLS where they can, and may be on different machines.
   const auto rank = [](const Url& url) {
-    return std::pair(url.is_https, !is_local_host(url.address.host));
+    return std::pair(url.is_https, !is_loopback_host(url.address.host));
   };
   std::optional<Url> best;
   for (const std::string& text : known->clienturls()) {

@@ -3,7 +3,6 @@
 #include <optional>
 #include <string_view>
 
-#include "nodes/base/host.h"
 #include "nodes/world/address.h"
 
 namespace plumbline::etcd {
@@ -29,7 +28,5 @@ bool share_an_address(const Urls& urls, const OtherUrls& others) {
   }
   return false;
 }
-
-inline bool is_local_host(std::string_view host) { return is_loopback_host(host); }
 
 }  // namespace plumbline::etcd

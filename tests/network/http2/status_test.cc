@@ -1,4 +1,5 @@
 #include "network/http2/status.h"
+#include "nodes/base/percent.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
@@ -11,19 +12,19 @@ namespace {
 TEST(GrpcMessage, IsPrintableAsciiWithEscapes) {
   EXPECT_EQ(percent_encode("etcdserver: key is not provided"), "etcdserver: key is not provided");
   EXPECT_EQ(percent_encode("100 %\n\xc3\xa4"), "100 %25%0A%C3%A4");
-  EXPECT_EQ(percent_decode("100 %25%0a%C3%A4"), "100 %\n\xc3\xa4");
+  EXPECT_EQ(decode_percent_leniently("100 %25%0a%C3%A4"), "100 %\n\xc3\xa4");
 }
 
 TEST(GrpcMessage, KeepsMalformedEscapes) {
   for (const char* const text : {"%", "50%", "%4", "%zz", "%-1", "% 1"}) {
-    EXPECT_EQ(percent_decode(text), text);
+    EXPECT_EQ(decode_percent_leniently(text), text);
   }
 }
 
 RC_GTEST_PROP(GrpcMessage, SurvivesTheWayThere, (const std::string& text)) {
   const std::string encoded = percent_encode(text);
   RC_ASSERT(std::all_of(encoded.begin(), encoded.end(), [](char c) { return c >= 32 && c < 127; }));
-  RC_ASSERT(percent_decode(encoded) == text);
+  RC_ASSERT(decode_percent_leniently(encoded) == text);
 }
 
 TEST(GrpcTimeout, HasAUnit) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/host.h"
 #include "nodes/base/utf8.h"
 #include "nodes/etcd/members/url.h"
 #include "nodes/log/owner.h"
@@ -238,7 +239,7 @@ const etcd::Url& choose_peer_url(const std::vector<etcd::Url>& urls, const EtcdF
   const auto rank = [&](const etcd::Url& url) {
     return std::tuple(first && url.address == first->address,
                       first && url.address.port == first->address.port,
-                      !etcd::is_local_host(url.address.host));
+                      !is_loopback_host(url.address.host));
   };
   return *std::max_element(urls.begin(), urls.end(),
                            [&](const auto& a, const auto& b) { return rank(a) < rank(b); });

@@ -1,8 +1,8 @@
 #include "reports/json_fields.h"
 
-#include <charconv>
 #include <utility>
 
+#include "checker/history/text.h"
 #include "checker/history/whole_file.h"
 
 namespace plumbline::reports {
@@ -11,16 +11,8 @@ namespace {
 const Json kNull;
 
 std::optional<std::uint64_t> seed_from(std::string_view text) {
-  int base = 10;
-  if (text.starts_with("0x") || text.starts_with("0X")) {
-    text.remove_prefix(2);
-    base = 16;
-  }
-  std::uint64_t seed = 0;
-  const char* end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, seed, base);
-  if (error != std::errc() || stop != end) return std::nullopt;
-  return seed;
+  const bool is_hex = text.starts_with("0x") || text.starts_with("0X");
+  return checker::whole_number<std::uint64_t>(text.substr(is_hex ? 2 : 0), is_hex ? 16 : 10);
 }
 
 }  // namespace
@@ -35,6 +27,14 @@ std::string text_in(const Json& object, const char* name) {
   const Json& field = member(object, name);
   if (field.is_string()) return field.get<std::string>();
   return field.is_null() ? std::string() : dumped(field);
+}
+
+std::vector<std::string> texts_in(const Json& json) {
+  std::vector<std::string> texts;
+  for (const Json& text : json) {
+    if (text.is_string()) texts.push_back(text.get<std::string>());
+  }
+  return texts;
 }
 
 std::uint64_t count_in(const Json& object, const char* name) {

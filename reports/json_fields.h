@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace plumbline::reports {
 
@@ -18,6 +19,8 @@ std::uint64_t count_in(const Json& object, const char* name);
 std::optional<double> number_in(const Json& object, const char* name);
 // The member, or null.
 const Json& member(const Json& object, const char* name);
+// The items of a list that are strings.
+std::vector<std::string> texts_in(const Json& json);
 // A seed as decimal number, decimal text or 0x-text.
 std::optional<std::uint64_t> seed_in(const Json& object, const char* name);
 

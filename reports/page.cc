@@ -163,12 +163,6 @@ std::string copied_box(std::string_view html) {
 
 }  // namespace
 
-std::string_view page_style() { return kStyle; }
-
-std::string whole_page(std::string_view title, std::string_view body_html) {
-  return whole_page(title, body_html, "", "");
-}
-
 std::string whole_page(std::string_view title, std::string_view body_html,
                        std::string_view more_style, std::string_view more_script) {
   const std::string style = std::string(kStyle).append(more_style);

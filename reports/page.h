@@ -15,12 +15,9 @@ namespace plumbline::reports {
 // copies. Parameters called `html` are inserted as they are; all others are escaped.
 
 // A whole document. `body_html` are the sections inside <main>.
-std::string whole_page(std::string_view title, std::string_view body_html);
-// The same, with additions to the style sheet and to the script.
+// `more_style` and `more_script` are added to the style sheet and to the script.
 std::string whole_page(std::string_view title, std::string_view body_html,
-                       std::string_view more_style, std::string_view more_script);
-// The inline style of every report.
-std::string_view page_style();
+                       std::string_view more_style = "", std::string_view more_script = "");
 
 // Icon, word and, as an addition, colour.
 std::string verdict_badge(SeedVerdict verdict);

@@ -17,10 +17,7 @@ constexpr std::size_t kShardsNamed = 20;
 std::vector<NamedFault> named_faults_in(const Json& list) {
   std::vector<NamedFault> faults;
   for (const Json& kinds : list) {
-    NamedFault fault;
-    for (const Json& kind : kinds) {
-      if (kind.is_string()) fault.push_back(kind.get<std::string>());
-    }
+    NamedFault fault = texts_in(kinds);
     if (!fault.empty()) faults.push_back(std::move(fault));
   }
   return faults;
@@ -51,9 +48,8 @@ CampaignRecord campaign_in(const Json& json) {
   }
   for (const auto& [name, scenario] : member(json, "programs").items())
     record.programs[name] = dumped(scenario);
-  for (const Json& name : member(json, "local_scenarios")) {
-    if (name.is_string()) record.local_scenarios.insert(name.get<std::string>());
-  }
+  for (const std::string& name : texts_in(member(json, "local_scenarios")))
+    record.local_scenarios.insert(name);
   if (const Json& points = member(json, "crash_points"); points.is_object())
     record.crash_points = {count_in(points, "checked"), count_in(points, "all")};
   record.crash_points_begun = count_in(member(json, "crash_points"), "begun");

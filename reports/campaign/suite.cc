@@ -261,9 +261,8 @@ class Collector {
       matrix(line, kind);
     }
     if (!struck_any) matrix(line, std::string(kNoFault));
-    for (const Json& kind : member(json, "faults_impossible")) {
-      if (kind.is_string()) summary_.faults_impossible.insert(kind.get<std::string>());
-    }
+    for (const std::string& kind : texts_in(member(json, "faults_impossible")))
+      summary_.faults_impossible.insert(kind);
   }
 
   void matrix(const SeedLine& line, const std::string& kind) {

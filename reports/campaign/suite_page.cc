@@ -1,4 +1,5 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -22,12 +23,6 @@ SeedVerdict worst_of(const SuiteSummary& summary) {
     return SeedVerdict::kInfrastructure;
   const bool suffices = summary.total() > 0 && insufficiencies(summary).empty();
   return suffices ? SeedVerdict::kPass : SeedVerdict::kIndeterminate;
-}
-
-std::string joined(const std::set<std::string>& words) {
-  std::string out;
-  for (const std::string& word : words) out += (out.empty() ? "" : ", ") + word;
-  return out;
 }
 
 std::string headline(const SuiteSummary& summary) {
@@ -68,7 +63,8 @@ std::string strip(const SuiteSummary& summary) {
                fmt::format("{}: {} ok, {} failed, {} unknown", with_commas(ops.total()),
                            percent_text(ops.ok, ops.total()), percent_text(ops.fail, ops.total()),
                            percent_text(ops.unknown, ops.total())));
-  return html + fact("build", joined(summary.builds)) + "</dl>\n</div>\n";
+  return html + fact("build", fmt::format("{}", fmt::join(summary.builds, ", "))) +
+         "</dl>\n</div>\n";
 }
 
 // A run directory as a relative link, or nothing for a name that could lead anywhere else: the page

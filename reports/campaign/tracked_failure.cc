@@ -107,9 +107,8 @@ std::vector<TrackedFailure> tracked_in(const Json& list) {
                            .campaigns_back = count_in(json, "campaigns_back"),
                            .accepted_before_return = text_in(json, "accepted_before_return"),
                            .inherited = text_in(json, "inherited")};
-    for (const Json& name : member(json, "scenarios")) {
-      if (name.is_string()) failure.scenarios.insert(name.get<std::string>());
-    }
+    for (const std::string& name : texts_in(member(json, "scenarios")))
+      failure.scenarios.insert(name);
     for (const Json& rate : member(json, "rates"))
       failure.rates.push_back({count_in(rate, "failed"), count_in(rate, "seeds")});
     failures.push_back(std::move(failure));

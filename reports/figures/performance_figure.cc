@@ -310,10 +310,6 @@ class PerformanceDrawing {
 
 }  // namespace
 
-std::string performance_section(const checker::History& history, std::vector<FaultPeriod> faults) {
-  return performance_section(history, std::move(faults), {});
-}
-
 std::string performance_section(const checker::History& history, std::vector<FaultPeriod> faults,
                                 const std::vector<LogLine>& roles) {
   if (!has_times(history)) return "";

@@ -57,10 +57,6 @@ double TimeScale::operator()(std::int64_t time) const {
   return kGutter + kPlot * std::clamp(share, 0.0, 1.0);
 }
 
-void draw_axis(Svg& svg, TimeWindow shown, const TimeScale& x, double height) {
-  draw_axis(svg, shown, x, height, {});
-}
-
 void draw_axis(Svg& svg, TimeWindow shown, const TimeScale& x, double height,
                const checker::History& history) {
   const std::int64_t step = tick_step(shown);

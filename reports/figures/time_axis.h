@@ -25,10 +25,9 @@ class TimeScale {
 };
 
 // Round times below, with a line upwards from each; `height` is that of the whole figure.
-void draw_axis(Svg& svg, TimeWindow shown, const TimeScale& x, double height);
-// The same, but with the lines of its file if `history` has no times.
+// If `history` has no times, the axis shows the lines of its file.
 void draw_axis(Svg& svg, TimeWindow shown, const TimeScale& x, double height,
-               const checker::History& history);
+               const checker::History& history = {});
 
 // False if the history is empty, or if its times are all 0 or only number its events.
 bool has_times(const checker::History& history);

@@ -54,7 +54,7 @@ std::set<std::string> key_names_of(const checker::Operation& op) {
   std::set<std::string> names;
   if (!fault_of_call(op)) {
     for (const checker::Value* key : keys_in_arguments(op)) {
-      names.insert(key->is_string() ? std::string(key->text()) : to_text(*key));
+      names.insert(unquoted_text(*key));
     }
   }
   if (names.empty()) names.insert(op.key.str());

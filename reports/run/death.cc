@@ -25,11 +25,8 @@ Json death_json(const Death& death) {
 std::optional<Death> death_in(const Json& verdict) {
   const Json& json = member(verdict, "death");
   if (!json.is_object()) return std::nullopt;
-  Death death{text_in(json, "node"), text_in(json, "message"), text_in(json, "advice")};
-  for (const Json& frame : member(json, "stack")) {
-    if (frame.is_string()) death.stack.push_back(frame.get<std::string>());
-  }
-  return death;
+  return Death{text_in(json, "node"), text_in(json, "message"), text_in(json, "advice"),
+               texts_in(member(json, "stack"))};
 }
 
 std::string death_text(const Death& death, const std::string& sentence) {

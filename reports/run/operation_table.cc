@@ -45,11 +45,6 @@ std::vector<Column> operation_columns() {
 }
 
 std::vector<std::string> operation_cells(const Operation& op, std::uint64_t index,
-                                         std::string_view mark) {
-  return operation_cells(op, index, mark, {});
-}
-
-std::vector<std::string> operation_cells(const Operation& op, std::uint64_t index,
                                          std::string_view mark, const checker::Contrast& contrast) {
   const checker::TimeText time{0, 1'000};  // To the microsecond.
   return {with_commas(index),

@@ -20,9 +20,8 @@ std::string cell(std::string_view value);
 std::vector<Column> operation_columns();
 // `mark` stands before the operation: "" or a sign.
 std::vector<std::string> operation_cells(const checker::Operation& operation, std::uint64_t index,
-                                         std::string_view mark);
-std::vector<std::string> operation_cells(const checker::Operation& operation, std::uint64_t index,
-                                         std::string_view mark, const checker::Contrast& contrast);
+                                         std::string_view mark,
+                                         const checker::Contrast& contrast = {});
 // "1,234: 1,200 ok, 30 failed, 4 unknown"
 std::string operation_counts(const checker::History& history);
 

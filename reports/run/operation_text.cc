@@ -7,8 +7,6 @@ namespace plumbline::reports {
 
 std::string client_name(std::int64_t process) { return "c" + std::to_string(process); }
 
-std::string short_text(const checker::Operation& operation) { return short_text(operation, {}); }
-
 std::string short_text(const checker::Operation& operation, const checker::Contrast& contrast) {
   const std::string call = checker::call_text(operation, contrast);
   if (operation.outcome != checker::Outcome::kOk) {

@@ -11,8 +11,7 @@ namespace plumbline::reports {
 // What a report says about one operation, unescaped.
 std::string client_name(std::int64_t process);  // "c3"
 // "get(x) = 5", "put(x, 7) unknown"
-std::string short_text(const checker::Operation& operation);
-std::string short_text(const checker::Operation& operation, const checker::Contrast& contrast);
+std::string short_text(const checker::Operation& operation, const checker::Contrast& contrast = {});
 // "c3 → n1", or "c3" alone
 std::string served_by(const checker::Operation& operation);
 // "12.031 s .. 12.044 s"

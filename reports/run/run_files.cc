@@ -19,13 +19,6 @@ namespace {
 constexpr std::int64_t kMillisecond = 1'000'000;
 constexpr std::int64_t kLastSecond = 1'000 * kMillisecond;
 
-checker::Problem malformed(const std::string& file, std::string reason) {
-  return {.kind = checker::Problem::Kind::kMalformed,
-          .file = file,
-          .line = 0,
-          .reason = std::move(reason)};
-}
-
 std::string node_list(const Json& fault) {
   const Json& nodes = member(fault, "nodes");
   const bool clients = text_in(fault, "family") == "client";
@@ -98,11 +91,7 @@ std::string check_beside(const std::string& replay, const Json& options) {
     return "";
   std::string command = replay;
   command.replace(file, kFile.size(), "history.jsonl").replace(verb, kVerb.size(), " check ");
-  std::vector<std::string> words;
-  for (const Json& word : options) {
-    if (word.is_string()) words.push_back(word.get<std::string>());
-  }
-  return command + shell_options(words);
+  return command + shell_options(texts_in(options));
 }
 
 void take_verdict(const Json& json, const std::string& file, RunFiles& run) {
@@ -119,9 +108,7 @@ void take_verdict(const Json& json, const std::string& file, RunFiles& run) {
                           static_cast<std::uint32_t>(count_in(stall, "node")),
                           text_in(stall, "text")});
   }
-  for (const Json& caution : member(json, "notes")) {
-    if (caution.is_string()) run.notes.push_back(caution.get<std::string>());
-  }
+  for (const std::string& note : texts_in(member(json, "notes"))) run.notes.push_back(note);
   run.death = death_in(json);
   run.stacks = text_in(json, "stacks");
   run.at_ns = nanoseconds_in(json, "at_ms");
@@ -257,7 +244,7 @@ checker::Result<RunFiles> load_run_files(const std::string& directory) {
         .kind = checker::Problem::Kind::kIo, .file = file, .line = 0, .reason = "cannot be read"};
   }
   const Json json = parsed(*content);
-  if (!json.is_object()) return malformed(file, "is not a JSON object");
+  if (!json.is_object()) return checker::Problem{.file = file, .reason = "is not a JSON object"};
   RunFiles run;
   take_run(json, run);
   run.replay = replay_after_move(run.replay, directory);

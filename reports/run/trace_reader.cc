@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
+#include "checker/history/text.h"
 #include "reports/json_fields.h"
 #include "reports/run/trace_details.h"
 #include "reports/text.h"
@@ -42,11 +42,7 @@ checker::Problem problem(checker::Problem::Kind kind, const std::string& file, s
 }
 
 std::optional<std::uint64_t> id_in(const Json& object) {
-  const std::string text = text_in(object, "id");
-  std::uint64_t id = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, id, 16);
-  return error == std::errc() && stop == end ? std::optional(id) : std::nullopt;
+  return checker::whole_number<std::uint64_t>(text_in(object, "id"), 16);
 }
 
 void read_words(const Json& header, Trace& trace) {

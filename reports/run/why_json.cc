@@ -52,14 +52,6 @@ std::vector<std::uint64_t> events_in(const Json& json) {
   return events;
 }
 
-std::vector<std::string> texts_in(const Json& json) {
-  std::vector<std::string> texts;
-  for (const Json& text : json) {
-    if (text.is_string()) texts.push_back(text.get<std::string>());
-  }
-  return texts;
-}
-
 Why::Step step_in(const Json& json) {
   return {static_cast<std::int64_t>(std::min(count_in(json, "at_ns"), kTimeUsMax * 1'000)),
           count_in(json, "event"),

@@ -169,8 +169,8 @@ TEST_P(PageContract, MakesNoRequest) {
     }
     EXPECT_NE(tag.name, "iframe");
   }
-  EXPECT_EQ(std::string(page_style()).find("url(http"), std::string::npos);
-  EXPECT_EQ(std::string(page_style()).find("@import"), std::string::npos);
+  EXPECT_EQ(content_of(page(), "style").find("url(http"), std::string::npos);
+  EXPECT_EQ(content_of(page(), "style").find("@import"), std::string::npos);
 }
 
 TEST_P(PageContract, PolicyNamesTheInlineScriptAndStyleByHash) {

@@ -50,11 +50,8 @@ constexpr std::size_t kShort = 20'000;
 constexpr std::uint64_t kStepsForValidOrders = 4'000'000;
 
 Report cannot_judge(std::string_view property, std::string sentence) {
-  Report report;
-  report.verdict = Verdict::kUnknown;
-  report.property = property;
+  Report report = undecided(property, std::move(sentence));
   report.topic = "malformed-history";
-  report.sentence = std::move(sentence);
   return report;
 }
 
@@ -76,12 +73,6 @@ std::uint64_t count_keys(const History& history) {
   keys.erase("");
   // A history that names no key is about one object.
   return std::max<std::uint64_t>(keys.size() + other_keys.size(), last == nullptr ? 0 : 1);
-}
-
-Verdict worst_of(const std::vector<Report>& reports) {
-  Verdict verdict = Verdict::kValid;
-  for (const Report& report : reports) verdict = merge(verdict, report.verdict);
-  return verdict;
 }
 
 GuaranteeOptions guarantee_options(const CheckOptions& check) {

@@ -117,12 +117,6 @@ class Projection {
   History transactions_;
 };
 
-Verdict worst(const std::vector<Report>& reports) {
-  Verdict verdict = Verdict::kValid;
-  for (const Report& report : reports) verdict = merge(verdict, report.verdict);
-  return verdict;
-}
-
 // The same operation on a register, if nothing but its revisions is lost that way.
 std::optional<Operation> on_register(Operation op) {
   if (op.function != Function::kKv) return std::nullopt;
@@ -156,14 +150,14 @@ Verdict judge_without_revisions(const History& history) {
     if (!access) return merge(Verdict::kUnknown, judge_data_only(history));
     registers.operations.push_back(std::move(*access));
   }
-  return worst(check_linearizability(requests_of(registers), *model_named("register")));
+  return worst_of(check_linearizability(requests_of(registers), *model_named("register")));
 }
 
 Verdict judge_data_only(const History& history) {
   const Projection projection(history);
   const ModelInfo& model = *model_named("register");
-  const Verdict keys = worst(check_linearizability(requests_of(projection.registers()), model));
-  const Verdict transactions = worst(check_transactions(projection.transactions()));
+  const Verdict keys = worst_of(check_linearizability(requests_of(projection.registers()), model));
+  const Verdict transactions = worst_of(check_transactions(projection.transactions()));
   return transactions == Verdict::kInvalid ? transactions : keys;
 }
 

@@ -12,11 +12,6 @@
 namespace plumbline::checker {
 namespace {
 
-std::span<const Value> elements_in(const Value& value) {
-  if (value.is_nil()) return {};
-  return value.is_list() ? std::span<const Value>(value.list()) : std::span(&value, 1);
-}
-
 bool answered_with(const Operation& op, Function function, bool truth) {
   return op.function == function && !op.results.empty() && op.results[0] == Value(truth);
 }
@@ -78,7 +73,7 @@ class EarlierWrites {
         const Value& value = step.list()[2];
         if (step.list()[0].text() != "r" || value.is_nil() || value == initial_) continue;
         const bool appends = appended.try_emplace(key, value.is_list()).first->second;
-        for (const Value& part : appends ? elements_in(value) : std::span(&value, 1)) {
+        for (const Value& part : appends ? tokens_of(value) : std::span(&value, 1)) {
           if (!written.emplace(key, part).second) continue;
           add(Function::kTxn, {Value(Value::List{appends ? "append" : "w", key, part})});
         }
@@ -106,7 +101,7 @@ class EarlierWrites {
   static std::span<const Value> elements_shown_by(const Operation& op) {
     if (op.results.empty() || op.results[0].is_nil()) return {};
     if (op.function == Function::kDequeue) return {&op.results[0], 1};
-    if (op.arguments.empty()) return elements_in(op.results[0]);
+    if (op.arguments.empty()) return tokens_of(op.results[0]);
     const bool found =
         answered_with(op, Function::kAdd, false) || answered_with(op, Function::kRemove, true);
     return {&op.arguments[0], found ? 1U : 0U};
@@ -126,7 +121,7 @@ class EarlierWrites {
     const bool strings = subject_.model == "key-value";
     const Function write = tokens || strings ? Function::kPut : Function::kWrite;
     const auto parts = [&](const Value& value) {
-      return tokens ? elements_in(value) : std::span(&value, 1);
+      return tokens ? tokens_of(value) : std::span(&value, 1);
     };
     std::set<Value> known = {Value(), initial_};
     std::set<std::string> appended;
@@ -134,7 +129,7 @@ class EarlierWrites {
       const Value* value = written_value(*op);
       if (value == nullptr) continue;
       for (const Value& part : parts(*value)) known.insert(part);
-      if (op->function == Function::kAppend) appended.insert(piece_of(*value));
+      if (op->function == Function::kAppend) appended.insert(unquoted_text(*value));
     }
     const bool joins = strings && !appended.empty();
     if (subject_.level == kLinearizable && (strings || appended.empty())) {
@@ -190,7 +185,7 @@ class EarlierWrites {
     for (std::size_t next = 0; next < open.size();) {
       const Value value = open[next++];
       if (!values.insert(value).second) continue;
-      const std::string text = piece_of(value);
+      const std::string text = unquoted_text(value);
       for (const std::string& piece : appended) {
         if (text.ends_with(piece)) open.emplace_back(text.substr(0, text.size() - piece.size()));
       }

@@ -121,8 +121,8 @@ class WrittenStrings {
 
   void note(const Operation& op) {
     const auto [at, fresh] = keys_.try_emplace(op.key.view());
-    if (fresh) at->second.pieces.add(piece_of(initial_));
-    if (const Value* value = value_brought_by(op)) at->second.pieces.add(piece_of(*value));
+    if (fresh) at->second.pieces.add(unquoted_text(initial_));
+    if (const Value* value = value_brought_by(op)) at->second.pieces.add(unquoted_text(*value));
     if (op.function == Function::kAppend) at->second.grows = true;
   }
 
@@ -130,7 +130,7 @@ class WrittenStrings {
     const Value* shown = shown_value(op);
     if (shown == nullptr || shown->is_nil()) return "";
     const Key& key = keys_.at(op.key.view());
-    const std::string text = piece_of(*shown);
+    const std::string text = unquoted_text(*shown);
     if (text.empty() || key.pieces.find(text) != nullptr) return "";
     if (key.grows && key.pieces.cut(text).ways > 0) return "";
     return to_text(*shown) + ", which no operation had written" +

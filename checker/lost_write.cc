@@ -205,7 +205,8 @@ class MissFinder {
   const KeyWrite* last_missed_by(const KeyRead& read) const {
     const std::optional<Origin> origin = read.may_be_old ? std::nullopt : origin_of(read);
     if (!origin) return nullptr;
-    std::vector<Value> shown = tokens_of(read.value);
+    const std::span<const Value> tokens = tokens_of(read.value);
+    std::vector<Value> shown(tokens.begin(), tokens.end());
     std::sort(shown.begin(), shown.end());
     auto at = std::make_reverse_iterator(acknowledged_.lower_bound(read.request->invoked_at));
     for (; at != acknowledged_.rend() && at->first > origin->by; ++at) {
@@ -257,17 +258,13 @@ bool split_strings(KeyAccesses& key) {
   return true;
 }
 
-std::string key_text(const Value& key) {
-  return key.is_string() ? std::string(key.text()) : to_text(key);
-}
-
 Report report_of_miss(const MissedWrite& miss) {
   const Request& write = *miss.write->request;
   const Request& read = *miss.read->request;
   const TimeText time{write.returned_at, read.invoked_at};
   Report report;
   report.topic = kLostWrite;
-  report.key = key_text(*miss.key);
+  report.key = unquoted_text(*miss.key);
   report.sentence = client_text(*write.operation) + " returned at " +
                     time(write.returned_at, *write.operation) + "; " +
                     client_text(*read.operation) + ", called at " +
@@ -294,7 +291,7 @@ Report report_of_miss(const MissedWrite& miss) {
 // Where some write did, stale reads explain each key that has no proven loss.
 void correct_topics(CheckResult& result, std::set<std::string> only_stale,
                     const std::vector<MissedWrite>& losses) {
-  for (const MissedWrite& loss : losses) only_stale.erase(key_text(*loss.key));
+  for (const MissedWrite& loss : losses) only_stale.erase(unquoted_text(*loss.key));
   for (Report& report : result.reports) {
     const bool claims_loss = report.topic == kLostWrite || report.topic == "lost-append";
     if (claims_loss && only_stale.contains(report.key)) report.topic = "stale-read";
@@ -331,7 +328,7 @@ std::optional<Report> loss_in_keys(CheckResult& result, const History& history,
   }
   std::set<std::string> keys_with_misses;
   for (MissedWrite& miss : misses) {
-    keys_with_misses.insert(key_text(*miss.key));
+    keys_with_misses.insert(unquoted_text(*miss.key));
     miss.reappears = last_seen[miss.write->request] >= miss.read->request->invoked_at;
   }
   const bool has_stale_reads = std::ranges::any_of(misses, &MissedWrite::reappears);

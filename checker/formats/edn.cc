@@ -78,7 +78,7 @@ Value EdnReader::form(int depth) {
     case '[': return forms_until(']', depth);
     case '{': return map(depth);
     case '#': return dispatched(depth);
-    case '"': return string();
+    case '"': return Value(take_string(source_, /*least=*/1));
     case '\\': return character();
     case ')':
     case ']':
@@ -236,25 +236,6 @@ std::string EdnReader::pattern() {
   skip_nested(text);
   if (!is_utf8(text)) source_.fail("a pattern is not UTF-8");
   return source_.failed() ? "" : text.substr(1, text.size() - 2);
-}
-
-Value EdnReader::string() {
-  source_.take();
-  std::string text;
-  for (;;) {
-    const int c = source_.take();
-    if (c == '"') break;
-    if (c == '\\') {
-      take_escape(source_, text);
-    } else if (c == ByteSource::kEnd || c == 0) {
-      source_.fail_unexpected(c, "within a string");
-    } else {
-      text += static_cast<char>(c);
-    }
-    if (source_.failed()) return {};
-  }
-  if (!is_utf8(text)) source_.fail("a string is not UTF-8");
-  return Value(text);
 }
 
 Value EdnReader::character() {

@@ -41,7 +41,6 @@ class EdnReader {
   Value map(int depth);
   Value dispatched(int depth);
   Value tagged(int depth);
-  Value string();
   std::string pattern();
   std::string skipped(int depth);
   void skip_nested(std::string& text);

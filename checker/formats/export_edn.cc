@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/formats/jepsen_values.h"
 #include "checker/formats/unicode.h"
 #include "checker/history/utf8.h"
 
@@ -71,38 +72,14 @@ std::string edn_of_steps(const Values& steps) {
 
 // What stands as :value of an invocation; the reverse of arguments_of() in jepsen_values.cc.
 std::string asked_value(const Operation& op) {
-  switch (op.function) {
-    case Function::kTxn: return edn_of_steps(op.arguments);
-    case Function::kTransfer:
-      return "{:from " + edn_of(op.arguments[0]) + ", :to " + edn_of(op.arguments[1]) +
-             ", :amount " + edn_of(op.arguments[2]) + "}";
-    case Function::kWrite:
-    case Function::kPut:
-    case Function::kAppend:
-    case Function::kEnqueue:
-    case Function::kAdd:
-    case Function::kRemove: return edn_of(op.arguments[0]);
-    case Function::kRead:
-    case Function::kGet:
-    case Function::kDelete:
-    case Function::kAcquire:
-    case Function::kRelease:
-    case Function::kDequeue:
-    case Function::kDrain:
-    case Function::kGenerate:
-    case Function::kState: return "nil";
-    case Function::kCas:
-    case Function::kKv:
-    case Function::kCompact:
-    case Function::kLeaseGrant:
-    case Function::kLeaseKeepAlive:
-    case Function::kLeaseRevoke:
-    case Function::kOwn:
-    case Function::kSend:
-    case Function::kPoll:
-    case Function::kWatch: return edn_of(op.arguments);
+  if (op.function == Function::kTxn) return edn_of_steps(op.arguments);
+  if (op.function == Function::kTransfer) {
+    return "{:from " + edn_of(op.arguments[0]) + ", :to " + edn_of(op.arguments[1]) + ", :amount " +
+           edn_of(op.arguments[2]) + "}";
   }
-  return "nil";
+  const CallForm form = call_form_of(op.function);
+  if (form == CallForm::kNil) return "nil";
+  return form == CallForm::kOne ? edn_of(op.arguments[0]) : edn_of(op.arguments);
 }
 
 // How Jepsen says what an operation was answered. Where that would lose something, `answer`
@@ -116,13 +93,8 @@ struct Said {
 Said said_of(const Operation& op) {
   if (op.outcome == Outcome::kFail) return {"fail", asked_value(op)};
   if (op.outcome == Outcome::kUnknown) return {"info", asked_value(op)};
+  if (answers_with_value(op.function)) return {"ok", edn_of(op.results[0])};
   switch (op.function) {
-    case Function::kRead:
-    case Function::kGet:
-    case Function::kDequeue:
-    case Function::kDrain:
-    case Function::kGenerate:
-    case Function::kState: return {"ok", edn_of(op.results[0])};
     case Function::kTxn: return {"ok", edn_of_steps(op.results)};
     case Function::kCas:
       if (op.results[0].truth()) return {"ok", asked_value(op)};

@@ -28,7 +28,7 @@ std::string asked_of(const JepsenEntry& entry) {
 }  // namespace
 
 Jepsen::Jepsen(const Params& params, const TakeOperation& take)
-    : Jepsen(params.independent_keys, take, params.excerpt) {
+    : values_(params.independent_keys), take_(take), excerpt_(params.excerpt) {
   if (params.written_by == nullptr) return;
   maelstrom_.emplace(*params.written_by);
   // In the other workloads, a value may be a pair by chance.

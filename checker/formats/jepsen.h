@@ -35,8 +35,6 @@ class Jepsen {
   static constexpr std::int64_t kTimeMax = std::int64_t{1} << 62;
 
   // REQUIRES: `take` outlives this.
-  Jepsen(std::optional<bool> independent_keys, const TakeOperation& take, bool excerpt = false)
-      : values_(independent_keys), take_(take), excerpt_(excerpt) {}
   Jepsen(const Params& params, const TakeOperation& take);
 
   // The next entry; what is wrong with it or one before, or nothing. The first entries are held

@@ -84,43 +84,16 @@ Fault transfer_of(const Value& value, std::vector<Value>& arguments) {
 
 // The arguments that a value stands for.
 Fault arguments_of(Function function, const Value& value, std::vector<Value>& arguments) {
-  switch (function) {
-    case Function::kRead:
-    case Function::kGet:
-    case Function::kDelete:
-    case Function::kAcquire:
-    case Function::kRelease:
-    case Function::kDequeue:
-    case Function::kDrain:
-    case Function::kGenerate:
-    case Function::kState: return std::nullopt;
-    case Function::kTxn: return steps_of(value, true, arguments);
-    case Function::kTransfer: return transfer_of(value, arguments);
-    case Function::kWrite:
-    case Function::kPut:
-    case Function::kAppend:
-    case Function::kEnqueue:
-    case Function::kAdd:
-    case Function::kRemove: arguments = {value}; return std::nullopt;
-    case Function::kCas:
-      if (!is_pair(value)) return "a cas must be [expected, new], not " + to_text(value);
-      arguments = value.list();
-      return std::nullopt;
-    case Function::kKv:
-    case Function::kCompact:
-    case Function::kLeaseGrant:
-    case Function::kLeaseKeepAlive:
-    case Function::kLeaseRevoke:
-    case Function::kOwn:
-    case Function::kSend:
-    case Function::kPoll:
-    case Function::kWatch:
-      if (!value.is_list()) {
-        return std::string(name_of(function)) + " needs the list of its arguments";
-      }
-      arguments = value.list();
-      return std::nullopt;
+  if (function == Function::kTxn) return steps_of(value, true, arguments);
+  if (function == Function::kTransfer) return transfer_of(value, arguments);
+  if (function == Function::kCas && !is_pair(value)) {
+    return "a cas must be [expected, new], not " + to_text(value);
   }
+  const CallForm form = call_form_of(function);
+  if (form == CallForm::kOne) arguments = {value};
+  if (form != CallForm::kAll) return std::nullopt;
+  if (!value.is_list()) return std::string(name_of(function)) + " needs the list of its arguments";
+  arguments = value.list();
   return std::nullopt;
 }
 
@@ -128,35 +101,15 @@ Fault arguments_of(Function function, const Value& value, std::vector<Value>& ar
 std::optional<bool> has_key(Function function, const Value& value) {
   if (is_flat_cas(function, value)) return true;
   if (!is_pair(value) || value.list()[0].is_list() || value.list()[0].is_nil()) return false;
-  switch (function) {
-    case Function::kWrite:
-    case Function::kPut:
-    case Function::kAppend:
-    case Function::kEnqueue:
-    case Function::kAdd:
-    case Function::kRemove: return std::nullopt;
-    case Function::kCas:
-    case Function::kLeaseGrant: return is_pair(value.list()[1]);
-    default: return true;
-  }
+  if (call_form_of(function) == CallForm::kOne) return std::nullopt;
+  const bool takes_pair = function == Function::kCas || function == Function::kLeaseGrant;
+  return !takes_pair || is_pair(value.list()[1]);
 }
 
 // Functions of which a completion repeats what was asked.
 bool repeats_its_value(Function function) {
   return function == Function::kWrite || function == Function::kCas ||
          function == Function::kEnqueue || function == Function::kTransfer;
-}
-
-bool answers_with_value(Function function) {
-  switch (function) {
-    case Function::kRead:
-    case Function::kGet:
-    case Function::kDequeue:
-    case Function::kDrain:
-    case Function::kGenerate:
-    case Function::kState: return true;
-    default: return false;
-  }
 }
 
 Fault function_of(const JepsenEntry& entry, Function& function) {
@@ -176,7 +129,7 @@ Fault function_of(const JepsenEntry& entry, Function& function) {
 
 std::string note_of(const Value& error) {
   if (error.is_nil()) return {};
-  std::string text = error.is_string() ? std::string(error.text()) : to_text(error);
+  std::string text = unquoted_text(error);
   if (text.size() <= kNoteBytesMax) return text;
   // Not in the middle of a character.
   std::size_t end = kNoteBytesMax;
@@ -207,6 +160,27 @@ Fault set_session(const JepsenEntry& entry, Operation& op) {
 }
 
 }  // namespace
+
+CallForm call_form_of(Function function) {
+  using enum Function;
+  constexpr std::array kWithNil = {kRead,    kGet,   kDelete,   kAcquire, kRelease,
+                                   kDequeue, kDrain, kGenerate, kState};
+  constexpr std::array kWithOne = {kWrite, kPut, kAppend, kEnqueue, kAdd, kRemove};
+  if (std::ranges::count(kWithNil, function) > 0) return CallForm::kNil;
+  return std::ranges::count(kWithOne, function) > 0 ? CallForm::kOne : CallForm::kAll;
+}
+
+bool answers_with_value(Function function) {
+  switch (function) {
+    case Function::kRead:
+    case Function::kGet:
+    case Function::kDequeue:
+    case Function::kDrain:
+    case Function::kGenerate:
+    case Function::kState: return true;
+    default: return false;
+  }
+}
 
 void JepsenValues::look_for_keys(const JepsenEntry& entry) {
   const Value& type = entry[EntryMember::kType];
@@ -268,7 +242,7 @@ Fault JepsenValues::set_key(const Value& key, Operation& op) {
     return "key " + to_text(key) + " is " + (key.is_int() ? "an integer" : "a string") +
            ", but earlier keys are not";
   }
-  op.key = key.is_int() ? std::to_string(key.number()) : std::string(key.text());
+  op.key = unquoted_text(key);
   return std::nullopt;
 }
 
@@ -279,9 +253,7 @@ Fault JepsenValues::unwrap_answer(const JepsenEntry& entry, const Operation& op,
     return value.is_nil() ? std::nullopt : Fault("the value must be [key, value]");
   }
   const Value::List& list = value.list();
-  const std::string key = list[0].is_int()      ? std::to_string(list[0].number())
-                          : list[0].is_string() ? std::string(list[0].text())
-                                                : to_text(list[0]);
+  const std::string key = unquoted_text(list[0]);
   if (key != op.key.view()) return "the call was for key " + op.key + ", the answer is for " + key;
   if (list.size() == 2) {
     value = Value(list[1]);

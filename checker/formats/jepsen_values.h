@@ -9,6 +9,12 @@
 
 namespace plumbline::checker {
 
+// What the :value of a call is: nil, the only argument, or a list or map of all arguments.
+enum class CallForm : std::uint8_t { kNil, kOne, kAll };
+CallForm call_form_of(Function function);
+// Whether the :value of an answer is its only result.
+bool answers_with_value(Function function);
+
 // Translates the functions and values of Jepsen histories into ours. Each method leaves what it
 // found in the operation and returns what is wrong with the entry, or nothing.
 //

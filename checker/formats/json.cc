@@ -1,12 +1,12 @@
 #include "checker/formats/json.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <utility>
 
 #include "checker/formats/edn.h"
 #include "checker/formats/unicode.h"
+#include "checker/history/text.h"
 #include "checker/history/utf8.h"
 
 namespace plumbline::checker {
@@ -14,11 +14,8 @@ namespace {
 
 // The integer of 64 bits that is written as `text` and in no other way.
 std::optional<std::int64_t> canonical_integer(std::string_view text) {
-  std::int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  if (std::to_string(value) != text) return std::nullopt;
-  return value;
+  const auto value = whole_number<std::int64_t>(text);
+  return value && std::to_string(*value) == text ? value : std::nullopt;
 }
 
 std::string_view skip_digits(std::string_view text) {
@@ -138,24 +135,7 @@ void JsonReader::entry(JepsenEntry& entry) {
   } while (!source_.failed() && another('}'));
 }
 
-std::string JsonReader::string() {
-  source_.take();
-  std::string text;
-  for (;;) {
-    const int c = source_.take();
-    if (c == '"') break;
-    if (c == '\\') {
-      take_escape(source_, text);
-    } else if (c < 0x20) {
-      source_.fail_unexpected(c, "within a string");
-    } else {
-      text += static_cast<char>(c);
-    }
-    if (source_.failed()) return {};
-  }
-  if (!is_utf8(text)) source_.fail("a string is not UTF-8");
-  return text;
-}
+std::string JsonReader::string() { return take_string(source_, /*least=*/0x20); }
 
 Value JsonReader::word() {
   std::string text;

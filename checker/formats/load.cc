@@ -19,15 +19,10 @@
 namespace plumbline::checker {
 namespace {
 
-Status read_micro(std::istream& in, const std::string& file, const Params& params,
-                  const TakeOperation& take, Meta&) {
-  return stream_micro(in, file, params, take);
-}
-
 struct Format {
   std::string_view name;
   std::string_view ending;       // Of the name of a file; only if the content does not tell.
-  decltype(&read_micro) stream;  // nullptr: the native format.
+  decltype(&stream_micro) stream;  // nullptr: the native format.
 };
 
 constexpr std::array<Format, 8> kFormats = {{
@@ -35,7 +30,7 @@ constexpr std::array<Format, 8> kFormats = {{
     {"jepsen-edn", ".edn", read_jepsen_edn},
     {"jepsen-json", ".json", read_jepsen_json},
     {"jepsen-log", ".log", read_jepsen_log},
-    {"micro", ".micro", read_micro},
+    {"micro", ".micro", stream_micro},
     {"edn-lines", "", read_jepsen_edn},
     {"edn", "", read_jepsen_edn},
     {"json", "", read_jepsen_json},
@@ -176,12 +171,6 @@ Result<Meta> stream_in_format(std::istream& in, const std::string& file, const L
 }
 
 }  // namespace
-
-Result<Meta> stream_any_history(std::istream& in, const std::string& file,
-                                const LoadOptions& options, const TakeOperation& take) {
-  const MaelstromWorkload* written_by = nullptr;
-  return stream_in_format(in, file, options, take, written_by);
-}
 
 Result<History> load_history(std::istream& in, const std::string& file,
                              const LoadOptions& options) {

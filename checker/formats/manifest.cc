@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 #include <set>
 #include <string_view>
 #include <utility>
 
 #include "checker/history/lines.h"
 #include "checker/history/names.h"
+#include "checker/history/text.h"
 
 namespace plumbline::checker {
 namespace {
@@ -145,12 +145,8 @@ class ManifestReader {
 
   Status set_operations(ManifestRow& row, std::string_view cell) {
     if (cell.empty()) return Done{};
-    std::uint64_t count = 0;
-    const auto [end, error] = std::from_chars(cell.data(), cell.data() + cell.size(), count);
-    if (error != std::errc() || end != cell.data() + cell.size()) {
-      return malformed("column 'ops' must be a number of operations");
-    }
-    row.operations = count;
+    row.operations = whole_number<std::uint64_t>(cell);
+    if (!row.operations) return malformed("column 'ops' must be a number of operations");
     return Done{};
   }
 

@@ -4,7 +4,6 @@
 #include <array>
 #include <charconv>
 #include <iterator>
-#include <numeric>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -209,7 +208,7 @@ class MicroParser {
     op.arguments = arguments;
     if (!fault_of_call(op) || arguments.empty()) return;
     const Value& key = arguments.front();
-    op.key = key.is_string() ? std::string(key.text()) : to_text(key);
+    op.key = unquoted_text(key);
     op.arguments = std::vector<Value>(arguments.begin() + 1, arguments.end());
     if (auto fault = fault_of_call(op)) fail_at(name_at, *fault);
   }
@@ -352,16 +351,7 @@ class MicroParser {
 
   // Also finds what only the whole can get wrong, such as two calls of a client at once.
   void sort_by_call() {
-    std::vector<std::size_t> order(history_.operations.size());
-    std::iota(order.begin(), order.end(), std::size_t{0});
-    const auto& ops = history_.operations;
-    std::stable_sort(order.begin(), order.end(), [&](std::size_t a, std::size_t b) {
-      return ops[a].invoked_at < ops[b].invoked_at;
-    });
-    History sorted;
-    for (const std::size_t i : order)
-      sorted.operations.push_back(std::move(history_.operations[i]));
-    history_ = std::move(sorted);
+    std::ranges::stable_sort(history_.operations, {}, &Operation::invoked_at);
     if (auto fault = fault_of(history_)) fail_at(0, *fault);
   }
 
@@ -385,7 +375,7 @@ Result<History> parse_micro(std::string_view text, const std::string& file) {
 }
 
 Status stream_micro(std::istream& in, const std::string& file, const Params&,
-                    const TakeOperation& take) {
+                    const TakeOperation& take, Meta&) {
   std::string text;
   std::array<char, 4096> chunk{};
   while (in && text.size() <= kTextBytesMax) {

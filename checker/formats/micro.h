@@ -38,7 +38,7 @@ Result<History> parse_micro(std::string_view text, const std::string& file = "mi
 
 // The same for load.h. A text of more than 16 MiB is refused.
 Status stream_micro(std::istream& in, const std::string& file, const Params& params,
-                    const TakeOperation& take);
+                    const TakeOperation& take, Meta& meta);
 
 // Whether a line begins as an operation of this notation does.
 bool looks_like_micro(std::string_view line);

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "checker/history/names.h"
+#include "checker/history/text.h"
 
 namespace plumbline::checker {
 namespace {
@@ -50,18 +50,11 @@ Problem malformed(std::string_view what, std::string reason) {
   return {Problem::Kind::kMalformed, std::string(what), 0, std::move(reason)};
 }
 
-std::optional<std::int64_t> integer_of(std::string_view text) {
-  std::int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
 Value initial_of(std::string_view text) {
   if (text == "nil" || text == "null" || text == "unlocked") return {};
   if (text == "true") return true;
   if (text == "false") return false;
-  if (const auto number = integer_of(text)) return *number;
+  if (const auto number = whole_number<std::int64_t>(text)) return *number;
   const bool quoted = text.size() >= 2 && text.front() == '"' && text.back() == '"';
   return quoted ? text.substr(1, text.size() - 2) : text;
 }
@@ -93,7 +86,7 @@ std::string set_param(Params& params, std::string_view name, std::string_view va
     for (const std::string_view server : words_of(value, "+")) params.disturbed.emplace(server);
     return "";
   }
-  const auto number = integer_of(value);
+  const auto number = whole_number<std::int64_t>(value);
   if (!number) return wants(name, "an integer", value);
   if (name == "total") {
     params.total = *number;
@@ -114,13 +107,11 @@ Result<Semantics> Semantics::parse(std::string_view text) {
     if (word == "strict") {
       if (words.size() > 1)
         return malformed("semantics", "'strict' cannot be combined with other words");
-    } else if (word == "failed-erased") {
-      semantics.failed_erased = true;
     } else if (word == "failed-cas-observed") {
       semantics.failed_cas_observed = true;
     } else if (word == "nil-read-unknown") {
       semantics.nil_read_unknown = true;
-    } else {
+    } else if (word != "failed-erased") {
       return malformed("semantics", unknown_name("word", word, kWords));
     }
   }

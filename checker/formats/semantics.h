@@ -22,7 +22,6 @@ namespace plumbline::checker {
 //                        `ok`, false.
 //   nil-read-unknown     a read that was answered nil says nothing. It becomes unknown.
 struct Semantics {
-  bool failed_erased = false;
   bool failed_cas_observed = false;
   bool nil_read_unknown = false;
 

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <iterator>
 
+#include "checker/history/utf8.h"
+
 namespace plumbline::checker {
 namespace {
 
@@ -52,6 +54,23 @@ void take_escape(ByteSource& source, std::string& out) {
     case 'u': return take_escaped_unicode(source, out);
     default: source.fail_unexpected(c, "after a backslash");
   }
+}
+
+std::string take_string(ByteSource& source, int least) {
+  source.take();
+  std::string text;
+  for (int c = source.take(); c != '"'; c = source.take()) {
+    if (c == '\\') {
+      take_escape(source, text);
+    } else if (c < least) {
+      source.fail_unexpected(c, "within a string");
+    } else {
+      text += static_cast<char>(c);
+    }
+    if (source.failed()) return {};
+  }
+  if (!is_utf8(text)) source.fail("a string is not UTF-8");
+  return text;
 }
 
 }  // namespace plumbline::checker

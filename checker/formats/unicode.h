@@ -15,4 +15,7 @@ void take_escaped_unicode(ByteSource& source, std::string& out);
 // What follows a backslash within a string; EDN and JSON know the same escapes.
 void take_escape(ByteSource& source, std::string& out);
 
+// Takes a string from its opening quote on. Bytes below `least` must be escaped in it.
+std::string take_string(ByteSource& source, int least);
+
 }  // namespace plumbline::checker

@@ -209,7 +209,7 @@ class Bank {
 
 std::vector<Report> check_bank(const History& history, const GuaranteeOptions& options) {
   const std::vector<Request> requests = requests_of(history);
-  const Objects objects(requests, options.independent_keys);
+  const Objects objects(requests);
   Findings findings("bank");
   const auto banks = judge_each(objects, findings, [&](std::size_t i) {
     auto judge = std::make_unique<Bank>(objects.key(i), options, findings);

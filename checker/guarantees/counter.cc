@@ -165,7 +165,7 @@ class Counter {
 
 std::vector<Report> check_counter(const History& history, const GuaranteeOptions& options) {
   const std::vector<Request> requests = requests_of(history);
-  const Objects objects(requests, options.independent_keys);
+  const Objects objects(requests);
   Findings findings("counter");
   const auto counters = judge_each(objects, findings, [&](std::size_t i) {
     return std::make_unique<Counter>(objects.key(i), objects.requests(i), options, findings);

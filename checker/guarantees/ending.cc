@@ -54,10 +54,6 @@ std::optional<SumBounds> bounds_of_sum(const FinalKey& key) {
   return sum;
 }
 
-std::string plain_name(const Value& key) {
-  return key.is_string() ? std::string(key.text()) : to_text(key);
-}
-
 class EndingJudge {
  public:
   EndingJudge(const History& history, std::string_view model, const Value& initial)
@@ -176,7 +172,7 @@ class EndingJudge {
     const std::string bound = shown < sum->least ? "least " + std::to_string(sum->least)
                                                  : "most " + std::to_string(sum->most);
     ending_.loss = violation(kLostWrite, "out-of-bounds",
-                             "acknowledged " + what + plain_name(name) + " ends with " +
+                             "acknowledged " + what + unquoted_text(name) + " ends with " +
                                  to_text(copy.content) + ", but must have at " + bound,
                              {copy.read});
   }
@@ -198,7 +194,7 @@ class EndingJudge {
     const Contrast contrast{&one.second.content, &other->second.content};
     const std::string example =
         std::string(one.first) + " has " + contrast.text(one.second.content) +
-        (model_ == "bank" ? " in account " : " in key ") + plain_name(name) + ", and " +
+        (model_ == "bank" ? " in account " : " in key ") + unquoted_text(name) + ", and " +
         std::string(other->first) + " has " + contrast.text(other->second.content);
     bool is_stale = !lacked_by_.empty() && lacked_by_.size() < key.copies.size();
     std::string lacks;
@@ -231,10 +227,6 @@ bool is_about_ending(const Report& report, const History& history) {
   if (report.property == kStale || report.property == kDiverged) return true;
   return find_loss({&report, 1}) != nullptr && !report.witness.empty() &&
          is_final_read(history.operations[report.witness.back()]);
-}
-
-Ending judge_ending(const History& history, std::string_view model) {
-  return judge_ending(history, model, {});
 }
 
 Ending judge_ending(const History& history, std::string_view model, const Value& initial) {

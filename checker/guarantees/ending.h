@@ -31,10 +31,8 @@ struct Ending {
   std::vector<std::uint64_t> unaccounted = {};
 };
 
-// REQUIRES: the history has no fault.
-Ending judge_ending(const History& history, std::string_view model);
-// The same for keys that begin with `initial`.
-Ending judge_ending(const History& history, std::string_view model, const Value& initial);
+// Keys begin with `initial`. REQUIRES: the history has no fault.
+Ending judge_ending(const History& history, std::string_view model, const Value& initial = {});
 
 // Whether a report of that history is one of those above.
 bool is_about_ending(const Report& report, const History& history);

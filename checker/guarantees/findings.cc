@@ -8,10 +8,6 @@
 namespace plumbline::checker {
 namespace {
 
-bool by_call(const Request* a, const Request* b) {
-  return a->invoked_at != b->invoked_at ? a->invoked_at < b->invoked_at : a->index < b->index;
-}
-
 // When the client had its answer or stopped waiting for it.
 std::int64_t end_of(const Request& request) {
   const std::int64_t end = request.operation->returned_at;
@@ -21,7 +17,7 @@ std::int64_t end_of(const Request& request) {
 void set_witness(Report& report, std::vector<const Request*> witness) {
   std::erase(witness, nullptr);
   if (witness.empty()) return;
-  std::sort(witness.begin(), witness.end(), by_call);
+  std::sort(witness.begin(), witness.end(), is_called_before);
   witness.erase(std::unique(witness.begin(), witness.end()), witness.end());
   report.from = witness.front()->invoked_at;
   for (const Request* request : witness) {

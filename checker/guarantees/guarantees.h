@@ -18,7 +18,6 @@ using Functions = std::uint64_t;
 // guarantees.cc.
 struct GuaranteeInfo {
   std::string_view name;
-  std::string_view summary;  // One line, for a list of all.
   // It says something about histories in which some function of each set occurs, unless a set is 0.
   Functions changes;
   Functions reads;

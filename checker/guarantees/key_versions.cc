@@ -8,21 +8,15 @@ namespace {
 
 // A scalar and the list of it alone are one content, and so are nil and the empty list: where a
 // store tells them apart, this only makes us see fewer versions.
-std::span<const Value> content(const Value& value) {
-  if (value.is_nil()) return {};
-  if (value.is_list()) return value.list();
-  return {&value, 1};
-}
-
 bool same_content(const Value& a, const Value& b) {
-  return std::ranges::equal(content(a), content(b));
+  return std::ranges::equal(tokens_of(a), tokens_of(b));
 }
 
 const Value& bare(const Value& value) {
   return value.is_list() && value.list().size() == 1 ? value.list()[0] : value;
 }
 
-bool is_nothing(const Value& value) { return content(value).empty(); }
+bool is_nothing(const Value& value) { return tokens_of(value).empty(); }
 
 bool changes(const Request& request) { return makes_revision(*request.operation); }
 bool may_change(const Request& request) { return effect_of(*request.operation) != Effect::kNone; }
@@ -123,7 +117,7 @@ bool KeyVersions::by_length(std::span<const Request* const> requests) {
   for (const Request* request : requests) {
     if (may_change(*request) && !is_append(*request)) return false;
     const Value* shown = shown_value(*request->operation);
-    if (shown != nullptr && content(*shown).size() > longest.size()) longest = content(*shown);
+    if (shown != nullptr && tokens_of(*shown).size() > longest.size()) longest = tokens_of(*shown);
   }
   // How often each token was asked for or occurs, and where.
   std::vector<std::uint32_t> asked;
@@ -138,7 +132,7 @@ bool KeyVersions::by_length(std::span<const Request* const> requests) {
     asked.resize(std::max<std::size_t>(asked.size(), number + 1));
     ++asked[number];
   };
-  for (const Value& token : content(initial_)) ask(token);
+  for (const Value& token : tokens_of(initial_)) ask(token);
   for (const Request* request : requests) {
     if (is_append(*request) && request->outcome != Outcome::kFail)
       ask(request->operation->arguments[0]);
@@ -151,7 +145,7 @@ bool KeyVersions::by_length(std::span<const Request* const> requests) {
       if (asked[number] > 1 || (!placed && request->outcome != Outcome::kOk)) continue;
       add(*request, kNoVersion, placed ? static_cast<Version>(places[number]) : last);
     } else if (const Value* shown = shown_value(*request->operation)) {
-      const auto list = content(*shown);
+      const auto list = tokens_of(*shown);
       if (!std::ranges::equal(list, longest.first(list.size()))) {
         steps_.clear();
         return false;

@@ -140,14 +140,13 @@ class LogPartition {
 
 }  // namespace
 
-std::vector<Report> check_log(const History& history, const GuaranteeOptions& options) {
-  return check_logs(history, options, Findings("log"));
+std::vector<Report> check_log(const History& history, const GuaranteeOptions&) {
+  return check_logs(history, Findings("log"));
 }
 
-std::vector<Report> check_logs(const History& history, const GuaranteeOptions& options,
-                               Findings findings) {
+std::vector<Report> check_logs(const History& history, Findings findings) {
   const std::vector<Request> requests = requests_of(history);
-  const Objects objects(requests, options.independent_keys);
+  const Objects objects(requests);
   for (std::size_t i = 0; i < objects.size(); ++i) {
     LogPartition partition(objects.key(i), LogPartition::SendOrder::kRealTime, findings);
     if (partition.check(objects.requests(i))) continue;
@@ -158,7 +157,7 @@ std::vector<Report> check_logs(const History& history, const GuaranteeOptions& o
   return findings.reports(requests.size());
 }
 
-std::vector<Report> check_kafka(const History& history, const GuaranteeOptions& options) {
+std::vector<Report> check_kafka(const History& history, const GuaranteeOptions&) {
   Findings findings("kafka");
   std::deque<Operation> parts;
   std::vector<Request> requests;
@@ -174,7 +173,7 @@ std::vector<Report> check_kafka(const History& history, const GuaranteeOptions& 
       requests.push_back(request);
     }
   }
-  const Objects objects(requests, options.independent_keys);
+  const Objects objects(requests);
   for (std::size_t i = 0; i < objects.size(); ++i) {
     LogPartition(objects.key(i), LogPartition::SendOrder::kOfEachProcess, findings)
         .check(objects.requests(i));

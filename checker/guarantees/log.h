@@ -26,8 +26,7 @@ namespace plumbline::checker {
 // REQUIRES: the history has no fault.
 std::vector<Report> check_log(const History& history, const GuaranteeOptions& options);
 // The same for another guarantee, whose name and allowance `findings` has.
-std::vector<Report> check_logs(const History& history, const GuaranteeOptions& options,
-                               Findings findings);
+std::vector<Report> check_logs(const History& history, Findings findings);
 
 // "kafka": the same, except that only the sends of one process must get rising offsets, that a poll
 // may name several keys (split_polls.h), and that not each key needs a poll.

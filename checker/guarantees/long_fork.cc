@@ -308,9 +308,9 @@ class Forks {
 
 }  // namespace
 
-std::vector<Report> check_long_fork(const History& history, const GuaranteeOptions& options) {
+std::vector<Report> check_long_fork(const History& history, const GuaranteeOptions&) {
   const std::vector<Request> requests = requests_of(history);
-  const Objects objects(requests, options.independent_keys);
+  const Objects objects(requests);
   Findings findings("long-fork");
   const auto forks = judge_each(objects, findings, [&](std::size_t i) {
     auto judge = std::make_unique<Forks>(objects.key(i), findings);

@@ -88,7 +88,7 @@ void find_resurrections(std::string_view key, KeyRequests requests, const Value&
 
 std::vector<Report> check_no_resurrection(const History& history, const GuaranteeOptions& options) {
   const std::vector<Request> requests = requests_of(history);
-  const Objects objects(requests, /*independent_keys=*/true);
+  const Objects objects(requests);
   Findings findings("no-resurrection");
   for (std::size_t i = 0; i < objects.size(); ++i) {
     find_resurrections(objects.key(i), objects.requests(i), options.initial_value, findings);

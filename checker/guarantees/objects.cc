@@ -26,10 +26,8 @@ std::vector<std::uint32_t> numbered(std::span<const Request> requests) {
 
 }  // namespace
 
-Objects::Objects(std::span<const Request> requests, bool independent_keys)
-    : independent_keys_(independent_keys), begin_(1, 0), requests_(requests.size()) {
-  const std::vector<std::uint32_t> objects =
-      independent_keys ? numbered(requests) : std::vector<std::uint32_t>(requests.size(), 0);
+Objects::Objects(std::span<const Request> requests) : begin_(1, 0), requests_(requests.size()) {
+  const std::vector<std::uint32_t> objects = numbered(requests);
   for (const std::uint32_t object : objects) {
     if (object + 1 == begin_.size()) begin_.push_back(0);
     ++begin_[object + 1];

@@ -17,8 +17,6 @@ struct GuaranteeOptions {
   std::vector<Value> accounts;
   // bank: whether a balance may be below zero.
   bool allow_negative = false;
-  // Whether each key is an object of its own; else all operations are on one object.
-  bool independent_keys = true;
   // set-full: whether a read that misses an element known before its call is a violation.
   bool linearizable = false;
   // counter: the number before the first operation.

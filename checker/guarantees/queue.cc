@@ -246,10 +246,9 @@ std::string Queue::client_text_of(const Request& request) {
   return text;
 }
 
-std::vector<Report> check_queues(const History& history, const GuaranteeOptions& options,
-                                 Findings findings, bool only_counts) {
+std::vector<Report> check_queues(const History& history, Findings findings, bool only_counts) {
   const std::vector<Request> requests = requests_of(history);
-  const Objects objects(requests, options.independent_keys);
+  const Objects objects(requests);
   const auto queues = judge_each(objects, findings, [&](std::size_t i) {
     auto judge = std::make_unique<Queue>(objects.key(i), findings, only_counts);
     judge->check(objects.requests(i));
@@ -260,20 +259,20 @@ std::vector<Report> check_queues(const History& history, const GuaranteeOptions&
 
 }  // namespace
 
-std::vector<Report> check_queue(const History& history, const GuaranteeOptions& options) {
-  return check_queues(history, options, Findings("queue"), false);
+std::vector<Report> check_queue(const History& history, const GuaranteeOptions&) {
+  return check_queues(history, Findings("queue"), false);
 }
 
-std::vector<Report> check_total_queue(const History& history, const GuaranteeOptions& options) {
-  return check_queues(history, options, Findings("total-queue"), true);
+std::vector<Report> check_total_queue(const History& history, const GuaranteeOptions&) {
+  return check_queues(history, Findings("total-queue"), true);
 }
 
-std::vector<Report> check_at_least_once(const History& history, const GuaranteeOptions& options) {
+std::vector<Report> check_at_least_once(const History& history, const GuaranteeOptions&) {
   Findings findings("at-least-once");
   findings.allow("duplicate");
   if (std::ranges::count(history.operations, Function::kSend, &Operation::function) > 0)
-    return check_logs(history, options, std::move(findings));
-  return check_queues(history, options, std::move(findings), false);
+    return check_logs(history, std::move(findings));
+  return check_queues(history, std::move(findings), false);
 }
 
 }  // namespace plumbline::checker

@@ -194,7 +194,7 @@ class KeyCheck {
 std::vector<Report> check_session_rule(const History& history, const GuaranteeOptions& options,
                                        Rule rule) {
   const std::vector<Request> requests = requests_of(history);
-  const Objects objects(requests, options.independent_keys);
+  const Objects objects(requests);
   const RuleInfo& info = info_of(rule);
   Findings findings(info.name);
   std::uint64_t judged = 0;

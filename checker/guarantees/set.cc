@@ -145,9 +145,9 @@ std::string text_of(const Counts& counts) {
 
 }  // namespace
 
-std::vector<Report> check_set(const History& history, const GuaranteeOptions& options) {
+std::vector<Report> check_set(const History& history, const GuaranteeOptions&) {
   const std::vector<Request> requests = requests_of(history);
-  const Objects objects(requests, options.independent_keys);
+  const Objects objects(requests);
   Findings findings("set");
   Counts counts;
   const auto sets = judge_each(objects, findings, [&](std::size_t i) {

@@ -223,7 +223,7 @@ void tell(const Totals& totals, Findings& findings) {
 
 std::vector<Report> check_set_full(const History& history, const GuaranteeOptions& options) {
   const std::vector<Request> requests = requests_of(history);
-  const Objects objects(requests, options.independent_keys);
+  const Objects objects(requests);
   Findings findings("set-full");
   Totals totals;
   const auto sets = judge_each(objects, findings, [&](std::size_t i) {

@@ -139,7 +139,7 @@ class Excluded {
 
 Possibilities still_possible(const History& history, const GuaranteeOptions& options) {
   const std::vector<Request> requests = requests_of(history);
-  const Objects objects(requests, options.independent_keys);
+  const Objects objects(requests);
   Excluded excluded;
   for (std::size_t i = 0; i < objects.size(); ++i)
     excluded.look_at(objects.requests(i), options.initial_value);

@@ -37,9 +37,9 @@ std::uint64_t check_object(std::string_view key, std::span<const Request* const>
 
 }  // namespace
 
-std::vector<Report> check_unique_ids(const History& history, const GuaranteeOptions& options) {
+std::vector<Report> check_unique_ids(const History& history, const GuaranteeOptions&) {
   const std::vector<Request> requests = requests_of(history);
-  const Objects objects(requests, options.independent_keys);
+  const Objects objects(requests);
   Findings findings("unique-ids");
   std::uint64_t ids = 0;
   for (std::size_t i = 0; i < objects.size(); ++i) {

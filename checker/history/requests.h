@@ -20,6 +20,11 @@ struct Request {
   Outcome outcome = Outcome::kUnknown;
 };
 
+// The order of the calls; of two at the same time, that of the history.
+inline bool is_called_before(const Request* a, const Request* b) {
+  return a->invoked_at != b->invoked_at ? a->invoked_at < b->invoked_at : a->index < b->index;
+}
+
 // The requests of a history, in the order of their first calls. They point into `history`.
 // REQUIRES: fault_of(history) finds nothing.
 std::vector<Request> requests_of(const History& history);

@@ -59,10 +59,6 @@ std::string TimeText::operator()(std::int64_t ns, const Operation& op) const {
   return "line " + std::to_string(line);
 }
 
-std::string call_text(const Operation& op) { return call_text(op, {}); }
-std::string results_text(const Operation& op) { return results_text(op, {}); }
-std::string answer_text(const Operation& op) { return answer_text(op, {}); }
-
 std::string call_text(const Operation& op, const Contrast& contrast) {
   if (auto text = store_call_text(op, contrast)) return *text;
   const char* separator = op.key.empty() || op.arguments.empty() ? "" : ", ";

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <charconv>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -30,16 +32,25 @@ class TimeText {
   int digits_ = 3;
 };
 
-std::string call_text(const Operation& operation);    // put(x, 7)
-std::string client_text(const Operation& operation);  // put(x, 7) by c1
-std::string answer_text(const Operation& operation);  // "7", "true, at revision 12", "unknown"
+// In these three, shortened values keep what tells them from those of `contrast`.
+// put(x, 7)
+std::string call_text(const Operation& operation, const Contrast& contrast = {});
+// "7", "true, at revision 12", "unknown"
+std::string answer_text(const Operation& operation, const Contrast& contrast = {});
 // The results alone: "7". Empty if there are none, or if call_text() has them, as for the reads
 // of a transaction.
-std::string results_text(const Operation& operation);
-// The same three, where shortened values keep what tells them from those of `contrast`.
-std::string call_text(const Operation& operation, const Contrast& contrast);
-std::string answer_text(const Operation& operation, const Contrast& contrast);
-std::string results_text(const Operation& operation, const Contrast& contrast);
+std::string results_text(const Operation& operation, const Contrast& contrast = {});
+
+std::string client_text(const Operation& operation);                 // put(x, 7) by c1
 std::string count_text(std::uint64_t count, std::string_view noun);  // "1 process", "2 processes"
+
+// The number that all of `text` spells, if it fits into the type.
+template <typename Number>
+std::optional<Number> whole_number(std::string_view text, int base = 10) {
+  Number number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return number;
+}
 
 }  // namespace plumbline::checker

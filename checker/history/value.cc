@@ -166,4 +166,8 @@ std::string to_text(const Value& value) {
   return "";
 }
 
+std::string unquoted_text(const Value& value) {
+  return value.is_string() ? std::string(value.text()) : to_text(value);
+}
+
 }  // namespace plumbline::checker

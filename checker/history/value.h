@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -83,5 +84,22 @@ static_assert(sizeof(Value) == 16);
 // For a sentence: 7, "a", nil, [1, 2]. Long lists and strings are abbreviated in the middle, so
 // that a sentence stays a sentence.
 std::string to_text(const Value& value);
+// A string as it is; any other value as to_text() prints it.
+std::string unquoted_text(const Value& value);
+
+// The tokens of a value: none of nil, the items of a list, otherwise the value itself.
+inline std::span<const Value> tokens_of(const Value& value) {
+  if (value.is_nil()) return {};
+  if (value.is_list()) return value.list();
+  return {&value, 1};
+}
+
+// For hash tables that keep the addresses of values, and compare the values.
+struct ValueHash {
+  std::size_t operator()(const Value* value) const { return value->hash(); }
+};
+struct ValueEqual {
+  bool operator()(const Value* a, const Value* b) const { return *a == *b; }
+};
 
 }  // namespace plumbline::checker

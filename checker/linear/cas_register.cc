@@ -21,7 +21,7 @@ class CasRegister final : public Cell {
     }
   }
 
-  std::string text(State state) const override { return sequences().text(state, true); }
+  std::string text(State state) const override { return sequences().text(state); }
 
  private:
   State state_of(const Value& value) {

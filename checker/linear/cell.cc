@@ -14,28 +14,32 @@ const Value& unseen_value() {
 
 }  // namespace
 
-Action Cell::saw(State state) const {
+Action CellActions::saw(State state) {
   return {.kind = kSaw, .pure = true, .shows = true, .from = state};
 }
 
-Action Cell::saw_other_than(State state) const {
+Action CellActions::saw_other_than(State state) {
   return {.kind = kSawOther, .pure = true, .from = state};
 }
 
-Action Cell::found_and_removed() const { return {.kind = kRemoved, .to = Sequences::kNil}; }
+Action CellActions::found_and_removed() { return {.kind = kRemoved, .to = Sequences::kNil}; }
 
-Action Cell::set(State state) const { return {.kind = kSet, .to = state}; }
+Action CellActions::set(State state) { return {.kind = kSet, .to = state}; }
 
-Action Cell::swap(State expected, State next) const {
+Action CellActions::swap(State expected, State next) {
   if (expected == next) return saw(expected);
   return {.kind = kSwap, .shows = true, .from = expected, .to = next};
 }
 
 Action Cell::append(const Value& token) { return {.kind = kAppend, .to = sequences_.token(token)}; }
 
-Action Cell::impossible() const { return {.kind = kImpossible}; }
+Action CellActions::impossible() { return {.kind = kImpossible}; }
 
-std::optional<State> Cell::step(State state, const Action& action) {
+State Cell::appended(State state, State token) {
+  return sequences_.child(state == Sequences::kNil ? Sequences::kEmpty : state, token);
+}
+
+std::optional<State> CellActions::step(State state, const Action& action) {
   switch (static_cast<Kind>(action.kind)) {
     case kSaw:
       if (state != action.from) return std::nullopt;
@@ -50,9 +54,7 @@ std::optional<State> Cell::step(State state, const Action& action) {
     case kSwap:
       if (state != action.from) return std::nullopt;
       return action.to;
-    case kAppend:
-      return sequences_.child(state == Sequences::kNil ? Sequences::kEmpty : state,
-                              static_cast<Token>(action.to));
+    case kAppend: return appended(state, action.to);
     case kImpossible: return std::nullopt;
   }
   return std::nullopt;

@@ -10,6 +10,25 @@
 
 namespace plumbline::checker {
 
+// The actions on one value that may be absent, and their steps. Absent is Sequences::kNil.
+class CellActions : public Model {
+ public:
+  static Action saw(State state);
+  static Action saw_other_than(State state);
+  static Action found_and_removed();
+  static Action set(State state);
+  static Action swap(State expected, State next);
+  static Action impossible();
+
+  std::optional<State> step(State state, const Action& action) override;
+
+ protected:
+  enum Kind : std::uint8_t { kSaw, kSawOther, kRemoved, kSet, kSwap, kAppend, kImpossible };
+
+  // The state after an action of kind kAppend whose `to` is `token`.
+  virtual State appended(State state, State token) = 0;
+};
+
 // What registers and keys of a map have in common: a cell that holds nil or a sequence of tokens.
 // A model of that family says how its operations become actions; the rest is here, and is the
 // reason why histories in which each value is written once are decided in almost linear time:
@@ -25,11 +44,10 @@ namespace plumbline::checker {
 // An answer that says only what the value was *not* (a failed cas without the value seen, a delete
 // that found something) is blind: with one of those on the key nothing is dropped. In any case the
 // values that nobody saw become one value, so that the order of those who wrote them is no matter.
-class Cell : public Model {
+class Cell : public CellActions {
  public:
   void prepare(std::vector<Entry>& entries) override;
   State initial() const override { return initial_; }
-  std::optional<State> step(State state, const Action& action) override;
   bool hopeless(State from, std::uint32_t seen, const Entry& entry, State to) const override;
   std::string refusal(State state, const Action& action) override;
 
@@ -37,19 +55,13 @@ class Cell : public Model {
   // REQUIRES: called before anything is compiled, if at all; else the cell holds nil at first.
   void start_at(State state) { initial_ = state; }
 
-  Action saw(State state) const;
-  Action saw_other_than(State state) const;
-  Action found_and_removed() const;
-  Action set(State state) const;
-  Action swap(State expected, State next) const;
   Action append(const Value& token);
-  Action impossible() const;
 
   Sequences& sequences() { return sequences_; }
   const Sequences& sequences() const { return sequences_; }
 
  private:
-  enum Kind : std::uint8_t { kSaw, kSawOther, kRemoved, kSet, kSwap, kAppend, kImpossible };
+  State appended(State state, State token) override;
 
   // Who wrote what the cell held at first.
   static constexpr std::uint32_t kStart = UINT32_MAX;

@@ -92,9 +92,7 @@ void add_sources(std::vector<const Request*>& witness, const Contradiction& cont
 }
 
 void sort_by_call(std::vector<const Request*>& requests) {
-  std::sort(requests.begin(), requests.end(), [](const Request* a, const Request* b) {
-    return std::tie(a->invoked_at, a->index) < std::tie(b->invoked_at, b->index);
-  });
+  std::sort(requests.begin(), requests.end(), is_called_before);
   requests.erase(std::unique(requests.begin(), requests.end()), requests.end());
 }
 

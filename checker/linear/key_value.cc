@@ -21,14 +21,14 @@ const Value* compared_by(const Operation& op) {
 class Meaning {
  public:
   explicit Meaning(const Value& initial) {
-    if (!initial.is_nil()) absent_ = piece_of(initial);
+    if (!initial.is_nil()) absent_ = unquoted_text(initial);
   }
 
   using Content = std::optional<std::string>;  // Nothing: absent.
 
   Content content(const Value& value) const {
     if (value.is_nil()) return absent_;
-    return piece_of(value);
+    return unquoted_text(value);
   }
   const Content& absent() const { return absent_; }
 
@@ -47,7 +47,7 @@ Action translate(const Operation& op, const Meaning& meaning, Target& target) {
     case Function::kGet: return target.saw(ok ? state(op.results[0]) : target.initial());
     case Function::kWrite:
     case Function::kPut: return target.set(state(op.arguments[0]));
-    case Function::kAppend: return target.append_text(piece_of(op.arguments[0]));
+    case Function::kAppend: return target.append_text(unquoted_text(op.arguments[0]));
     case Function::kDelete:
       if (!ok || op.results.empty() || meaning.absent()) return target.set(state(Value()));
       return op.results[0].truth() ? target.found_and_removed() : target.saw(state(Value()));
@@ -83,13 +83,6 @@ class CutStrings final : public Cell {
     return to_text(Value(all));
   }
 
-  using Cell::found_and_removed;
-  using Cell::impossible;
-  using Cell::saw;
-  using Cell::saw_other_than;
-  using Cell::set;
-  using Cell::swap;
-
   State state_of(const Meaning::Content& content) {
     if (!content) return Sequences::kNil;
     if (const Value* whole = pieces_.find(*content)) {
@@ -117,7 +110,7 @@ class CutStrings final : public Cell {
 
 // Strings as such. Of those that are not the beginning of anything that somebody compares with,
 // nothing can be told apart, so they are one state.
-class PlainStrings final : public Model {
+class PlainStrings final : public CellActions {
  public:
   // `compared` are all strings that the operations to come may compare with.
   PlainStrings(const Meaning& meaning, std::vector<std::string> compared)
@@ -128,32 +121,7 @@ class PlainStrings final : public Model {
 
   Action compile(const Operation& op) override { return translate(op, meaning_, *this); }
 
-  void prepare(std::vector<Entry>& entries) override { drop_idle(entries); }
-
   State initial() const override { return initial_; }
-
-  std::optional<State> step(State state, const Action& action) override {
-    switch (static_cast<Kind>(action.kind)) {
-      case kSaw:
-        if (state != action.from) return std::nullopt;
-        return state;
-      case kSawOther:
-        if (state == action.from) return std::nullopt;
-        return state;
-      case kRemoved:
-        if (state == kAbsent) return std::nullopt;
-        return kAbsent;
-      case kSet: return action.to;
-      case kSwap:
-        if (state != action.from) return std::nullopt;
-        return action.to;
-      case kAppend: return appended(state, action.to);
-      case kImpossible: return std::nullopt;
-    }
-    return std::nullopt;
-  }
-
-  bool hopeless(State, std::uint32_t, const Entry&, State) const override { return false; }
 
   std::string text(State state) const override {
     if (state == kAbsent) return "nil";
@@ -170,33 +138,19 @@ class PlainStrings final : public Model {
     return at->second;
   }
 
-  Action saw(State state) const {
-    return {.kind = kSaw, .pure = true, .shows = true, .from = state};
-  }
-  Action saw_other_than(State state) const {
-    return {.kind = kSawOther, .pure = true, .from = state};
-  }
-  Action found_and_removed() const { return {.kind = kRemoved, .to = kAbsent}; }
-  Action set(State state) const { return {.kind = kSet, .to = state}; }
-  Action swap(State expected, State next) const {
-    if (expected == next) return saw(expected);
-    return {.kind = kSwap, .shows = true, .from = expected, .to = next};
-  }
   Action append_text(const std::string& piece) {
     const auto number = static_cast<State>(appends_.size());
     const auto [at, fresh] = append_numbers_.try_emplace(piece, number);
     if (fresh) appends_.push_back(piece);
     return {.kind = kAppend, .to = at->second};
   }
-  Action impossible() const { return {.kind = kImpossible, .pure = true}; }
+  static Action impossible() { return {.kind = kImpossible, .pure = true}; }
 
  private:
-  enum Kind : std::uint8_t { kSaw, kSawOther, kRemoved, kSet, kSwap, kAppend, kImpossible };
-
-  static constexpr State kAbsent = 0;
+  static constexpr State kAbsent = Sequences::kNil;
   static constexpr State kOther = 1;
 
-  State appended(State state, State piece) {
+  State appended(State state, State piece) override {
     if (state == kOther) return kOther;
     const auto [at, fresh] = after_.try_emplace({state, piece}, kOther);
     if (fresh) at->second = state_of(texts_[state] + appends_[piece]);
@@ -253,7 +207,7 @@ class KeyValue final : public Model {
   bool note_written(const Operation& op) {
     const Value* written = written_value(op);
     if (written == nullptr || written->is_nil()) return true;
-    const std::string text = piece_of(*written);
+    const std::string text = unquoted_text(*written);
     pieces_.add(text);
     return op.function != Function::kAppend || !text.empty();
   }

@@ -29,16 +29,10 @@ class KvAppend final : public Cell {
     }
   }
 
-  std::string text(State state) const override { return sequences().text(state, true); }
+  std::string text(State state) const override { return sequences().text(state); }
 
  private:
-  State state_of(const Value& value) {
-    if (value.is_nil()) return Sequences::kNil;
-    if (!value.is_list()) return sequences().child(Sequences::kEmpty, value);
-    State state = Sequences::kEmpty;
-    for (const Value& token : value.list()) state = sequences().child(state, token);
-    return state;
-  }
+  State state_of(const Value& value) { return sequences().of(value); }
 
   Action compile_cas(const Operation& op, bool ok) {
     const State expected = state_of(op.arguments[0]);

@@ -125,12 +125,6 @@ std::vector<const Request*> all_of(std::span<const Request> requests,
   return out;
 }
 
-struct ValueHash {
-  std::size_t operator()(const Value* value) const { return value->hash(); }
-};
-struct ValueEqual {
-  bool operator()(const Value* a, const Value* b) const { return *a == *b; }
-};
 using ValueSet = std::unordered_set<const Value*, ValueHash, ValueEqual>;
 
 // The operations of a contradiction between zones, with whoever may have written what they show or

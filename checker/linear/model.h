@@ -65,8 +65,9 @@ class Model {
 
   // Looks at all entries before a search. It may drop an entry that is not definite, or make it
   // definite with a deadline, if the verdict cannot depend on it; it
-  // gathers what hopeless() needs. REQUIRES: the actions came from compile().
-  virtual void prepare(std::vector<Entry>& entries) = 0;
+  // gathers what hopeless() needs. By default it only drops the idle entries.
+  // REQUIRES: the actions came from compile().
+  virtual void prepare(std::vector<Entry>& entries) { drop_idle(entries); }
 
   // Of all that follow REQUIRES: prepare() was called. A state keeps its number until the next
   // call.
@@ -78,7 +79,10 @@ class Model {
   // May say true only if no order in which `entry` takes the key from `from` to `to` explains all
   // definite entries given to prepare(), or if for each that does there is one that does without
   // taking that step there. `seen` of the definite entries showed `from` since it was entered.
-  virtual bool hopeless(State from, std::uint32_t seen, const Entry& entry, State to) const = 0;
+  virtual bool hopeless(State /*from*/, std::uint32_t /*seen*/, const Entry& /*entry*/,
+                        State /*to*/) const {
+    return false;
+  }
   // True if hopeless() knows nothing. The search then lets few unknown operations happen at first.
   virtual bool is_opaque() const { return false; }
 
@@ -100,7 +104,6 @@ class Model {
 
 struct ModelInfo {
   std::string_view name;
-  std::string_view summary;
   // Whether the model knows what the operation, which is without fault, means.
   bool (*handles)(const Operation& operation);
   std::unique_ptr<Model> (*make)(const ModelOptions& options);

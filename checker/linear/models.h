@@ -8,7 +8,6 @@
 
 namespace plumbline::checker {
 
-std::span<const ModelInfo> models();
 const ModelInfo* model_named(std::string_view name);  // nullptr if there is none.
 std::span<const std::string_view> model_names();
 

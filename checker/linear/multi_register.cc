@@ -29,7 +29,7 @@ class MultiRegister final : public Model {
       for (const Value& step : op->arguments) registers_.number(step.list()[1]);
     }
     stores_.emplace(registers_.size());
-    initial_value_ = state_of(first_);
+    initial_value_ = sequences_.of(first_);
     const std::vector<std::uint32_t> all(registers_.size(), cell(initial_value_));
     initial_ = stores_->of(all);
   }
@@ -42,13 +42,13 @@ class MultiRegister final : public Model {
       const Value::List& asked = op.arguments[i].list();
       const std::uint32_t at = registers_.number(asked[1]);
       if (asked[0].text() == "r") {
-        if (ok) steps.push_back({at, kRead, state_of(op.results[i].list()[2])});
+        if (ok) steps.push_back({at, kRead, sequences_.of(op.results[i].list()[2])});
         continue;
       }
       pure = false;
       const bool appends = asked[0].text() == "append";
       steps.push_back({at, appends ? kAppend : kWrite,
-                       appends ? sequences_.token(asked[2]) : state_of(asked[2])});
+                       appends ? sequences_.token(asked[2]) : sequences_.of(asked[2])});
     }
     return {.kind = 0, .pure = pure, .to = number_of(std::move(steps))};
   }
@@ -89,16 +89,16 @@ class MultiRegister final : public Model {
     std::string out;
     for (std::uint32_t i = 0; i < registers_.size(); ++i) {
       out += out.empty() ? "" : ", ";
-      out += to_text(registers_.value(i)) + ": " + sequences_.text(value_at(state, i), true);
+      out += to_text(registers_.value(i)) + ": " + sequences_.text(value_at(state, i));
     }
     return "{" + out + "}";
   }
 
   std::string refusal(State state, const Action& action) override {
     const Step& read = *first_wrong_read(state, action);
-    return "it read " + sequences_.text(read.operand, true) + " of " +
+    return "it read " + sequences_.text(read.operand) + " of " +
            step_key_text(registers_.value(read.at)) + ", which holds " +
-           sequences_.text(written_at(state, read.at), true);
+           sequences_.text(written_at(state, read.at));
   }
 
  private:
@@ -127,14 +127,6 @@ class MultiRegister final : public Model {
   }
   static std::uint64_t key(std::uint32_t at, std::int32_t what) {
     return static_cast<std::uint64_t>(at) << 32 | static_cast<std::uint32_t>(what);
-  }
-
-  State state_of(const Value& value) {
-    if (value.is_nil()) return Sequences::kNil;
-    if (!value.is_list()) return sequences_.child(Sequences::kEmpty, value);
-    State state = Sequences::kEmpty;
-    for (const Value& token : value.list()) state = sequences_.child(state, token);
-    return state;
   }
 
   State number_of(Steps steps) {

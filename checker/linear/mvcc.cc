@@ -41,12 +41,6 @@ class Mvcc final : public Model {
     return {.kind = kAsked, .pure = pure, .to = static_cast<State>(asked_.size() - 1)};
   }
 
-  void prepare(std::vector<Entry>& entries) override {
-    for (Entry& entry : entries) {
-      if (!entry.definite && entry.action.pure) entry.dropped = true;
-    }
-  }
-
   State initial() const override { return 0; }
 
   std::optional<State> step(State state, const Action& action) override {
@@ -67,14 +61,12 @@ class Mvcc final : public Model {
     return number_of(std::move(next));
   }
 
-  bool hopeless(State, std::uint32_t, const Entry&, State) const override { return false; }
-
   std::string text(State state) const override {
     constexpr std::size_t kKeysTold = 3;
     const MvccModel& store = states_[static_cast<std::size_t>(state)];
     if (state == initial()) return "nil";
     std::string out = "revision " + std::to_string(store.revision());
-    const auto kvs = store.state_at(kAll, store.revision());
+    const auto kvs = store.state_at(mvcc::kAllKeys, store.revision());
     for (std::size_t i = 0; i < kvs.size() && i < kKeysTold; ++i) {
       out += (i == 0 ? " with " : ", ") + text_of(kvs[i]);
     }
@@ -101,9 +93,6 @@ class Mvcc final : public Model {
     KvResponse response;
   };
 
-  static constexpr std::string_view kZero{"\0", 1};
-  static constexpr mvcc::Interval kAll{kZero, kZero};
-
   static bool told_elsewhere(const KvResponse& response) {
     return !response.error.empty() && response.error != mvcc::kCompacted &&
            response.error != mvcc::kFutureRevision && response.error != mvcc::kDuplicateKey;
@@ -116,7 +105,7 @@ class Mvcc final : public Model {
   // All that can ever be read of it.
   static Value past_of(const MvccModel& store) {
     Value::List past = {Value(store.revision()), Value(store.compacted())};
-    for (const mvcc::Event& event : store.events(kAll, 0, store.revision())) {
+    for (const mvcc::Event& event : store.events(mvcc::kAllKeys, 0, store.revision())) {
       past.push_back(to_value(event.kv));
     }
     return Value(std::move(past));

@@ -41,7 +41,6 @@ class StepFunctionModel final : public Model {
     return number_of(std::move(next));
   }
 
-  bool hopeless(State, std::uint32_t, const Entry&, State) const override { return false; }
   bool is_opaque() const override { return true; }
 
   std::string text(State state) const override { return to_text(value_of(state)); }
@@ -84,7 +83,6 @@ class StepFunctionModel final : public Model {
 
 constexpr ModelInfo step_function_info(bool keyed) {
   return {.name = "own",
-          .summary = "a step function of the user",
           .handles = [](const Operation&) { return true; },
           .make = [](const ModelOptions& options) -> std::unique_ptr<Model> {
             return std::make_unique<StepFunctionModel>(options);

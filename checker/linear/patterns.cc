@@ -12,9 +12,6 @@ using Said = std::optional<Because>;
 
 const Operation& op(const Request* request) { return *request->operation; }
 bool precedes(const Request* a, const Request* b) { return a->returned_at < b->invoked_at; }
-bool precedes_call(const Request* a, const Request* b) {
-  return a->invoked_at != b->invoked_at ? a->invoked_at < b->invoked_at : a->index < b->index;
-}
 // Whether it certainly decided what the key holds: a delete that was answered does, whatever it
 // found.
 bool changed_something(const Request* request) {
@@ -193,7 +190,7 @@ Said value_swapped_twice(const Contradiction& c, const Facts& facts) {
       return swapped_the_same(facts, first, request);
     });
     if (second == c.all.end()) continue;
-    const Request* a = precedes_call(first, *second) ? first : *second;
+    const Request* a = is_called_before(first, *second) ? first : *second;
     const Request* b = a == first ? *second : first;
     const Value& expected = op(first).arguments[0];
     return Because{"lost-update",
@@ -344,12 +341,6 @@ constexpr std::array kPatterns = {value_out_of_nowhere, token_seen_twice,  value
                                   orders_disagree};
 
 }  // namespace
-
-std::vector<Value> tokens_of(const Value& value) {
-  if (value.is_nil()) return {};
-  if (value.is_list()) return value.list();
-  return {value};
-}
 
 bool writes_token(const Request& request, const Value& token) {
   const Value* written = written_value(*request.operation);

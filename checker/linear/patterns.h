@@ -28,8 +28,6 @@ struct Because {
 
 std::optional<Because> explain_by_pattern(const Contradiction& contradiction);
 
-// The tokens of a value as kv-append counts them: none of nil, a list's items, else itself.
-std::vector<Value> tokens_of(const Value& value);
 // Whether the request writes a value that contains `token`, if it takes effect.
 bool writes_token(const Request& request, const Value& token);
 

@@ -5,10 +5,6 @@
 
 namespace plumbline::checker {
 
-std::string piece_of(const Value& value) {
-  return value.is_string() ? std::string(value.text()) : to_text(value);
-}
-
 void Pieces::add(std::string_view piece) {
   if (piece.empty() || by_text_.contains(piece)) return;
   const Value& value = values_.emplace_back(piece);

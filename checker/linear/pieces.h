@@ -12,9 +12,6 @@
 
 namespace plumbline::checker {
 
-// A value as a string; anything else counts as the text it is written as.
-std::string piece_of(const Value& value);
-
 // The strings that were ever put or appended to a key, and how a longer one is made of them.
 class Pieces {
  public:

@@ -1,13 +1,13 @@
 #include "checker/linear/replay.h"
 
 #include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "checker/history/text.h"
-#include "checker/linear/key_numbers.h"
 #include "checker/linear/replay_cells.h"
 #include "checker/linear/replay_why.h"
 #include "checker/linear/revision_order.h"
@@ -18,14 +18,6 @@ namespace plumbline::checker {
 namespace {
 
 constexpr std::string_view kReplay = "replay-by-revision";
-
-Report not_decided(std::string sentence) {
-  Report report;
-  report.verdict = Verdict::kUnknown;
-  report.property = kReplay;
-  report.sentence = std::move(sentence);
-  return report;
-}
 
 // What keeps the whole from being replayed at all.
 std::optional<std::string> obstacle(std::span<const Request> requests) {
@@ -51,11 +43,11 @@ class Replay {
 
   Report run() {
     if (order_.shared() || order_.backwards()) {
-      return not_decided("not replayed because the revisions do not order the changes");
+      return undecided(kReplay, "not replayed because the revisions do not order the changes");
     }
     number_keys();
     base_ = base();
-    ReplayCells cells(names_.size(), base_, sequences_);
+    ReplayCells cells(static_cast<std::uint32_t>(names_.size()), base_, sequences_);
     cells_ = &cells;
     writers_.index(order_.noted_at(writers_.calls()));
     for (const RevisionOrder::Item& item : order_.items()) {
@@ -71,7 +63,8 @@ class Replay {
     keys_.reserve(requests_.size());
     for (std::uint32_t i = 0; i < requests_.size(); ++i) {
       const Operation& op = *requests_[i].operation;
-      keys_.push_back(names_.number_of(op.key));
+      const auto fresh = static_cast<std::uint32_t>(names_.size());
+      keys_.push_back(names_.try_emplace(op.key.view(), fresh).first->second);
       const bool may_change =
           requests_[i].outcome == Outcome::kUnknown && effect_of(op) == Effect::kMaybe;
       if (may_change) writers_.add(i, keys_.back());
@@ -233,9 +226,9 @@ class Replay {
     report.property = kReplay;
     report.steps = order_.items().size() + jobs_.size();
     if (jobs_.empty()) return report;
-    std::vector<std::size_t> crowded;
-    if (assign_gaps(jobs_, Gaps(base_, std::move(owned_)), crowded)) return report;
-    if (loose_) return undecided();
+    const std::vector<std::size_t> crowded = crowded_jobs(jobs_, Gaps(base_, std::move(owned_)));
+    if (crowded.empty()) return report;
+    if (loose_) return ambiguous();
     std::vector<PlacedChange> changes;
     for (const std::size_t i : crowded) {
       changes.push_back({placed_[i].request, placed_[i].seen_by, jobs_[i].after, jobs_[i].by});
@@ -252,7 +245,7 @@ class Replay {
   }
 
   Report mismatch() const {
-    if (loose_) return undecided();
+    if (loose_) return ambiguous();
     const std::uint32_t key = keys_[failure_.reader];
     Report report = explain_mismatch(requests_, failure_, key_view(key));
     report.property = kReplay;
@@ -271,8 +264,9 @@ class Replay {
     return view;
   }
 
-  Report undecided() const {
-    return not_decided(
+  Report ambiguous() const {
+    return undecided(
+        kReplay,
         "undecided because an operation of unknown outcome can be placed in several ways, and the "
         "one that was tried does not explain every answer");
   }
@@ -290,7 +284,7 @@ class Replay {
   bool sequences_;
   RevisionOrder order_;
   UnknownWriters writers_;
-  KeyNumbers names_;
+  boost::unordered_flat_map<std::string_view, std::uint32_t> names_;  // The number of each key.
   std::vector<std::uint32_t> keys_;  // Of each request.
   ReplayCells* cells_ = nullptr;     // Lives in run().
   std::int64_t base_ = 0;
@@ -307,7 +301,7 @@ class Replay {
 }  // namespace
 
 Report check_replay(std::span<const Request> requests, const ReplayOptions& options) {
-  if (auto why = obstacle(requests)) return not_decided("not replayed because " + *why);
+  if (auto why = obstacle(requests)) return undecided(kReplay, "not replayed because " + *why);
   return Replay(requests, options).run();
 }
 

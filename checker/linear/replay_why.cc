@@ -78,7 +78,7 @@ class Teller {
       return answer() + ", but " + what_was_there();
     }
     const auto tokens =
-        mismatch_.seen == nullptr ? std::vector<Value>{} : tokens_of(*mismatch_.seen);
+        mismatch_.seen == nullptr ? std::span<const Value>() : tokens_of(*mismatch_.seen);
     if (const Value* token = first_without_source(tokens)) return out_of_nowhere(*token, tokens);
     if (tokens.size() == 1) return replaced_or_not_yet(tokens[0]);
     if (const std::uint32_t lost = first_append_not_seen(tokens); lost != kNobody) {
@@ -120,7 +120,7 @@ class Teller {
     return at->second[static_cast<std::size_t>(outcome)];
   }
 
-  const Value* first_without_source(const std::vector<Value>& tokens) {
+  const Value* first_without_source(std::span<const Value> tokens) {
     for (const Value& token : tokens) {
       if (writers(token, Outcome::kOk).empty() && writers(token, Outcome::kUnknown).empty()) {
         return &token;
@@ -129,7 +129,7 @@ class Teller {
     return nullptr;
   }
 
-  std::string out_of_nowhere(const Value& token, const std::vector<Value>& tokens) {
+  std::string out_of_nowhere(const Value& token, std::span<const Value> tokens) {
     const std::string it =
         tokens.size() == 1 ? ", which " : ", whose element " + to_text(token) + " ";
     const auto failed = writers(token, Outcome::kFail);
@@ -182,7 +182,7 @@ class Teller {
            " and " + at_revision(mismatch_.revision);
   }
 
-  std::uint32_t first_append_not_seen(const std::vector<Value>& tokens) const {
+  std::uint32_t first_append_not_seen(std::span<const Value> tokens) const {
     for (const std::uint32_t request : cell_.appended) {
       const Value& token = op(request).arguments[0];
       if (std::find(tokens.begin(), tokens.end(), token) == tokens.end()) return request;

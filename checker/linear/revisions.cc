@@ -21,9 +21,7 @@ bool is_change(const Request* request) { return effect_of(*request->operation) =
 
 Report violation(std::string_view topic, std::vector<const Request*> witness,
                  std::string sentence) {
-  std::sort(witness.begin(), witness.end(), [](const Request* a, const Request* b) {
-    return a->invoked_at != b->invoked_at ? a->invoked_at < b->invoked_at : a->index < b->index;
-  });
+  std::sort(witness.begin(), witness.end(), is_called_before);
   Report report;
   report.verdict = Verdict::kInvalid;
   report.topic = topic;

@@ -6,6 +6,7 @@
 
 #include "checker/history/value.h"
 #include "checker/linear/model.h"
+#include "checker/linear/value_numbers.h"
 
 namespace plumbline::checker {
 
@@ -22,21 +23,23 @@ class Sequences {
   Sequences();
 
   // The values must outlive this object: their addresses are kept, not copies.
-  Token token(const Value& value);
+  Token token(const Value& value) { return static_cast<Token>(tokens_.number(value)); }
   State child(State parent, Token token);
   State child(State parent, const Value& value);
+  // The sequence of tokens_of(value); kNil for nil.
+  State of(const Value& value);
 
   // Of every node but kNil and kEmpty.
   State parent(State node) const { return nodes_[node].parent; }
   Token last(State node) const { return nodes_[node].token; }
 
-  const Value& value(Token token) const { return *values_[token]; }
+  const Value& value(Token token) const { return tokens_.value(token); }
 
   std::size_t nodes() const { return nodes_.size(); }
-  std::size_t tokens() const { return values_.size(); }
+  std::size_t tokens() const { return tokens_.size(); }
 
-  // [1, 2], nil, []; `scalar` writes a sequence of one as its token.
-  std::string text(State node, bool scalar) const;
+  // [1, 2], nil, []; a sequence of one is written as its token.
+  std::string text(State node) const;
 
  private:
   struct Node {
@@ -44,19 +47,12 @@ class Sequences {
     Token token = -1;
     State newest_child = kNil;  // Most walks follow the path of the walk before.
   };
-  struct Hash {
-    std::size_t operator()(const Value* value) const { return value->hash(); }
-  };
-  struct Equal {
-    bool operator()(const Value* a, const Value* b) const { return *a == *b; }
-  };
   struct Mix {
     std::size_t operator()(std::uint64_t key) const { return (key * 0x9e3779b97f4a7c15ULL) >> 13; }
   };
 
   std::vector<Node> nodes_;
-  std::vector<const Value*> values_;
-  std::unordered_map<const Value*, Token, Hash, Equal> tokens_;
+  ValueNumbers tokens_;
   std::unordered_map<std::uint64_t, State, Mix> children_;
 };
 

@@ -3,12 +3,6 @@
 namespace plumbline::checker {
 namespace {
 
-std::span<const Value> parts_of(const Value& value) {
-  if (value.is_nil()) return {};
-  if (value.is_list()) return value.list();
-  return {&value, 1};
-}
-
 const Value* answer_of(const Operation& op) {
   if (op.outcome != Outcome::kOk) return nullptr;
   const bool takes = op.function == Function::kDequeue || op.function == Function::kDrain;
@@ -26,13 +20,13 @@ Written::Written(std::span<const Request* const> requests, const Value& initial)
 }
 
 void Written::add(const Value& value) {
-  for (const Value& part : parts_of(value)) parts_.insert(&part);
+  for (const Value& part : tokens_of(value)) parts_.insert(&part);
 }
 
 const Value* Written::missing_in(const Request& reader) const {
   const Value* shown = answer_of(*reader.operation);
   if (shown == nullptr) return nullptr;
-  for (const Value& part : parts_of(*shown)) {
+  for (const Value& part : tokens_of(*shown)) {
     // An empty register shows nil too, so a search must judge it.
     if (!part.is_nil() && !parts_.contains(&part)) return &part;
   }

@@ -18,16 +18,9 @@ class Written {
   const Value* missing_in(const Request& reader) const;
 
  private:
-  struct Hash {
-    std::size_t operator()(const Value* value) const { return value->hash(); }
-  };
-  struct Equal {
-    bool operator()(const Value* a, const Value* b) const { return *a == *b; }
-  };
-
   void add(const Value& value);
 
-  std::unordered_set<const Value*, Hash, Equal> parts_;
+  std::unordered_set<const Value*, ValueHash, ValueEqual> parts_;
 };
 
 }  // namespace plumbline::checker

@@ -21,15 +21,8 @@ class ValueNumbers {
   std::uint32_t size() const { return static_cast<std::uint32_t>(values_.size()); }
 
  private:
-  struct Hash {
-    std::size_t operator()(const Value* value) const { return value->hash(); }
-  };
-  struct Equal {
-    bool operator()(const Value* a, const Value* b) const { return *a == *b; }
-  };
-
   std::vector<const Value*> values_;
-  std::unordered_map<const Value*, std::uint32_t, Hash, Equal> numbers_;
+  std::unordered_map<const Value*, std::uint32_t, ValueHash, ValueEqual> numbers_;
 };
 
 }  // namespace plumbline::checker

@@ -114,8 +114,7 @@ class WorkloadJudge {
   }
 
   void add_doubt(const char* property, std::string sentence) {
-    result_.add(Report{
-        .verdict = Verdict::kUnknown, .property = property, .sentence = std::move(sentence)});
+    result_.add(undecided(property, std::move(sentence)));
   }
 
   // The checks of early reads come first and alone, because a run ends without final reads then.

@@ -52,11 +52,10 @@ std::optional<Report> two_of_one_revision(const Journal& journal) {
 }
 
 std::optional<Report> against_model(const Journal& journal, const MvccModel& model) {
-  static constexpr std::string_view kZero("\0", 1);
   for (const FinalState& state : journal.states()) {
     if (state.hashed) continue;
     const std::string found =
-        difference(content_of(state), model.state_at({kZero, kZero}, state.revision));
+        difference(content_of(state), model.state_at(kAllKeys, state.revision));
     if (found.empty()) continue;
     return finding(journal, kProperty, "divergence", {state.index},
                    server_of(journal, state) + " holds data at " + at_revision(state.revision) +

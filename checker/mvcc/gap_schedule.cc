@@ -55,24 +55,7 @@ std::int64_t Gaps::up_to(std::int64_t revision) const {
   return revision - base_ - owned;
 }
 
-std::int64_t Gaps::revision_of(std::int64_t n) const {
-  // owned_[i] - base_ - i - 1 gaps lie below owned_[i]: it never decreases with i.
-  std::size_t low = 0;
-  std::size_t high = owned_.size();
-  while (low < high) {
-    const std::size_t middle = (low + high) / 2;
-    const std::int64_t below = owned_[middle] - base_ - static_cast<std::int64_t>(middle) - 1;
-    if (below < n) {
-      low = middle + 1;
-    } else {
-      high = middle;
-    }
-  }
-  return base_ + n + static_cast<std::int64_t>(low);
-}
-
-std::optional<std::vector<std::int64_t>> assign_gaps(std::span<const GapJob> jobs, const Gaps& gaps,
-                                                     std::vector<std::size_t>& crowded) {
+std::vector<std::size_t> crowded_jobs(std::span<const GapJob> jobs, const Gaps& gaps) {
   const std::vector<Window> windows = windows_of(jobs, gaps);
   std::vector<std::size_t> by_first(jobs.size());
   for (std::size_t i = 0; i < jobs.size(); ++i) by_first[i] = i;
@@ -81,7 +64,6 @@ std::optional<std::vector<std::int64_t>> assign_gaps(std::span<const GapJob> job
   });
   using Waiting = std::pair<std::int64_t, std::size_t>;  // Last gap, job.
   std::priority_queue<Waiting, std::vector<Waiting>, std::greater<>> waiting;
-  std::vector<std::int64_t> revisions(jobs.size());
   std::int64_t gap = 0;
   for (std::size_t next = 0; next < jobs.size() || !waiting.empty(); ++gap) {
     if (waiting.empty()) gap = std::max(gap, windows[by_first[next]].first);
@@ -90,13 +72,9 @@ std::optional<std::vector<std::int64_t>> assign_gaps(std::span<const GapJob> job
     }
     const auto [last, job] = waiting.top();
     waiting.pop();
-    if (gap > last) {
-      crowded = crowd(windows, job);
-      return std::nullopt;
-    }
-    revisions[job] = gaps.revision_of(gap);
+    if (gap > last) return crowd(windows, job);
   }
-  return revisions;
+  return {};
 }
 
 }  // namespace plumbline::checker

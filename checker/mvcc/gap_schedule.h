@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <vector>
 
@@ -17,8 +16,6 @@ class Gaps {
 
   // How many gaps there are up to and including `revision`; 0 below the base.
   std::int64_t up_to(std::int64_t revision) const;
-  // REQUIRES: n >= 1.
-  std::int64_t revision_of(std::int64_t n) const;
 
  private:
   std::int64_t base_;
@@ -37,9 +34,7 @@ struct GapJob {
 // is one (jobs of one length with times from and by when, and chains whose times are made to agree
 // with their order: Jackson 1955, Lawler 1973).
 //
-// Returns the revision of each job; or, if there is no way, nothing and in `crowded` the jobs that
-// are too many for the gaps between them.
-std::optional<std::vector<std::int64_t>> assign_gaps(std::span<const GapJob> jobs, const Gaps& gaps,
-                                                     std::vector<std::size_t>& crowded);
+// Returns the jobs that are too many for the gaps between them; none if there is a way.
+std::vector<std::size_t> crowded_jobs(std::span<const GapJob> jobs, const Gaps& gaps);
 
 }  // namespace plumbline::checker

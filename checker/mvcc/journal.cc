@@ -198,6 +198,13 @@ void Journal::note_unknown() {
   }
 }
 
+std::optional<std::uint32_t> Journal::change_at(std::int64_t revision) const {
+  const auto at = std::ranges::lower_bound(answers_, revision, {}, &Answer::revision);
+  const bool found =
+      at != answers_.end() && at->revision == revision && at->kind == Answer::Kind::kChange;
+  return found ? std::optional(at->index) : std::nullopt;
+}
+
 std::int64_t Journal::known_by(std::int64_t revision) const {
   const auto at =
       std::lower_bound(known_.begin(), known_.end(), revision,

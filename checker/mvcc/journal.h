@@ -121,6 +121,8 @@ class Journal {
   // Answered changes without a revision: with any, nothing can be replayed.
   const std::vector<std::uint32_t>& silent() const { return silent_; }
 
+  // The answered change that made the revision.
+  std::optional<std::uint32_t> change_at(std::int64_t revision) const;
   std::int64_t greatest_revision() const { return known_.empty() ? 0 : known_.back().revision; }
   // The first time at which anyone knew a revision that is not below this one; kNever if nobody.
   std::int64_t known_by(std::int64_t revision) const;

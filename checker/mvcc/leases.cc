@@ -49,13 +49,6 @@ bool deletes_unknown(const Journal& journal) {
       [](const UnknownChange& change) { return change.request && may_delete(*change.request); });
 }
 
-bool is_change(const Journal& journal, std::int64_t revision) {
-  const auto at = std::lower_bound(journal.answers().begin(), journal.answers().end(), revision,
-                                   [](const Answer& a, std::int64_t r) { return a.revision < r; });
-  return at != journal.answers().end() && at->revision == revision &&
-         at->kind == Answer::Kind::kChange;
-}
-
 // When a lease was known to have ended, and by whom.
 struct Ended {
   std::int64_t lease = 0;
@@ -111,7 +104,7 @@ std::optional<Report> torn_end(const LeaseCase& leases, const Watch& watch) {
       const std::int64_t lease = std::exchange(attached[event.kv.key], event.kv.lease);
       if (event.is_delete() && lease != 0) gone.emplace(lease, event.kv.key);
     }
-    if (is_change(leases.journal, revision)) continue;
+    if (leases.journal.change_at(revision)) continue;
     for (const auto& [lease, key] : gone) {
       for (const auto& [other, of] : attached) {
         if (of != lease) continue;
@@ -165,7 +158,6 @@ Report check_lease_not_for_ever(const LeaseCase& leases) {
   const bool any_open = last.contains(0);
   // What disturbs the store may keep leases alive.
   const std::int64_t quiet = leases.options.quiet_from == kNever ? 0 : leases.options.quiet_from;
-  static constexpr std::string_view kZero("\0", 1);
   for (const Answer& answer : leases.journal.answers()) {
     const Operation& op = op_of(leases, answer.index);
     if (answer.kind != Answer::Kind::kSight || op.function != Function::kKv) continue;
@@ -176,9 +168,9 @@ Report check_lease_not_for_ever(const LeaseCase& leases) {
     });
     if (late == last.end()) continue;
     // From here on every answer is late for this lease: one look at the keys settles it.
-    const auto kvs = leases.replayed.model->state_at({kZero, kZero}, answer.revision);
+    const auto kvs = leases.replayed.model->state_at(kAllKeys, answer.revision);
     const auto kept = std::find_if(kvs.begin(), kvs.end(), [&](const KeyValue& kv) {
-      return kv.lease == late->first && is_change(leases.journal, kv.mod_revision);
+      return kv.lease == late->first && leases.journal.change_at(kv.mod_revision);
     });
     if (kept == kvs.end()) {
       last.erase(late);

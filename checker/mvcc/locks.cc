@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "checker/history/text.h"
+#include "checker/mvcc/report.h"
 
 namespace plumbline::checker::mvcc {
 namespace {
@@ -97,9 +98,7 @@ Report check_fencing(const History& history) {
                        std::to_string(token_of(op)));
     }
   }
-  Report report;
-  report.property = "fencing";
-  return report;
+  return valid("fencing");
 }
 
 Report check_belief_of_exclusion(const History& history) {
@@ -121,9 +120,7 @@ Report check_belief_of_exclusion(const History& history) {
       if (longest == nullptr || belief.to > longest->to) longest = &belief;
     }
   }
-  Report report;
-  report.property = "belief-of-exclusion";
-  return report;
+  return valid("belief-of-exclusion");
 }
 
 }  // namespace plumbline::checker::mvcc

@@ -86,7 +86,7 @@ void keep_only_proven(std::vector<Report>& reports, const std::vector<Report>& w
     const auto proof = std::ranges::find(without_model, report.property, &Report::property);
     report = proof != without_model.end() && proof->verdict == Verdict::kInvalid
                  ? *proof
-                 : mvcc::undecided(
+                 : undecided(
                        report.property,
                        "undecided because the budget was spent; in the one order that was found, " +
                            report.sentence);
@@ -106,9 +106,9 @@ std::vector<Report> check_mvcc(const History& history, const MvccOptions& option
   if (reports[0].verdict == Verdict::kValid) {
     replayed = mvcc::replay(journal, options);
   } else {
-    replayed.report = mvcc::undecided(
-        "mvcc-replay",
-        "not replayed because the revisions do not order the changes: " + reports[0].sentence);
+    replayed.report =
+        undecided("mvcc-replay", "not replayed because the revisions do not order the changes: " +
+                                     reports[0].sentence);
   }
   reports.push_back(replayed.report);
   const Report& broken = reports[0].verdict == Verdict::kInvalid ? reports[0] : reports[1];

@@ -205,13 +205,11 @@ class Run {
 
   // That it does not is told by check_convergence(), should no other way make it agree.
   bool states_agree(std::int64_t revision) {
-    static constexpr std::string_view kZero("\0", 1);
     auto state =
         std::lower_bound(journal_.states().begin(), journal_.states().end(), revision,
                          [](const FinalState& s, std::int64_t r) { return s.revision < r; });
     for (; state != journal_.states().end() && state->revision == revision; ++state) {
-      if (state->hashed || content_of(*state) == model_.state_at({kZero, kZero}, revision))
-        continue;
+      if (state->hashed || content_of(*state) == model_.state_at(kAllKeys, revision)) continue;
       return fail([&] { return diverged_state(journal_, *state); });
     }
     return true;
@@ -396,8 +394,7 @@ class Run {
   }
 
   std::vector<Event> changes_at(std::int64_t revision) const {
-    static constexpr std::string_view kZero("\0", 1);
-    return model_.events({kZero, kZero}, revision, revision);
+    return model_.events(kAllKeys, revision, revision);
   }
 
   // Keeps the failure with the highest revision. Building a report is slow, so `describe` runs only

@@ -31,14 +31,6 @@ Report valid(std::string_view property) {
   return report;
 }
 
-Report undecided(std::string_view property, std::string sentence) {
-  Report report;
-  report.verdict = Verdict::kUnknown;
-  report.property = property;
-  report.sentence = std::move(sentence);
-  return report;
-}
-
 std::string at_revision(std::int64_t revision) { return "revision " + std::to_string(revision); }
 
 std::string who(const Journal& journal, std::uint32_t index) {

@@ -15,7 +15,6 @@ namespace plumbline::checker::mvcc {
 Report finding(const Journal& journal, std::string_view property, std::string_view topic,
                std::vector<std::uint32_t> witness, std::string sentence);
 Report valid(std::string_view property);
-Report undecided(std::string_view property, std::string sentence);
 
 std::string at_revision(std::int64_t revision);  // "revision 7"
 // "put(x, 7) by c1"

@@ -22,6 +22,7 @@ struct Interval {
     return other >= key && (endless() || other < end);
   }
 };
+inline constexpr Interval kAllKeys{{"\0", 1}, {"\0", 1}};
 
 enum class RequestKind : std::uint8_t { kPut, kRange, kDelete, kTxn };
 inline constexpr std::array<std::string_view, 4> kRequestKinds = {"put", "range", "delete", "txn"};

@@ -1,7 +1,6 @@
 #include "checker/mvcc/watches.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <optional>
 #include <set>
@@ -28,20 +27,11 @@ Report over_all(const WatchCase& watches, std::string_view property, Judge judge
   return valid(property);
 }
 
-// The answered change that made the revision.
-std::optional<std::uint32_t> owner(const Journal& journal, std::int64_t revision) {
-  const auto at = std::lower_bound(journal.answers().begin(), journal.answers().end(), revision,
-                                   [](const Answer& a, std::int64_t r) { return a.revision < r; });
-  const bool found = at != journal.answers().end() && at->revision == revision &&
-                     at->kind == Answer::Kind::kChange;
-  return found ? std::optional(at->index) : std::nullopt;
-}
-
 Report blame(const WatchCase& watches, const Watch& watch, std::string_view topic,
              std::int64_t revision, const std::string& what) {
   std::vector<std::uint32_t> witness = {watch.index};
   std::string by;
-  if (const auto change = owner(watches.journal, revision)) {
+  if (const auto change = watches.journal.change_at(revision)) {
     witness.push_back(*change);
     by = "; " + who(watches.journal, *change) + " made " + at_revision(revision);
   }
@@ -300,7 +290,7 @@ Found previous(const WatchCase& watches, const Watch& watch) {
 
 Found real_time(const WatchCase& watches, const Watch& watch) {
   return for_events(watch, [&](const Event& event, const WatchResponse& response) -> Found {
-    const auto change = owner(watches.journal, event.revision());
+    const auto change = watches.journal.change_at(event.revision());
     if (!change) return std::nullopt;
     const std::int64_t called = watches.journal.operation(*change).invoked_at;
     if (response.at >= called) return std::nullopt;
@@ -406,46 +396,39 @@ Found catches_up(const WatchCase& watches, const Watch& watch) {
 
 }  // namespace
 
-Report check_watch_filter(const WatchCase& w) { return over_all(w, "watch-filter", filter); }
-Report check_watch_ordered(const WatchCase& w) { return over_all(w, "watch-ordered", ordered); }
-Report check_watch_unique(const WatchCase& w) { return over_all(w, "watch-unique", unique); }
-Report check_watch_atomic(const WatchCase& w) { return over_all(w, "watch-atomic", atomic); }
-Report check_watch_bookmarkable(const WatchCase& w) {
-  return over_all(w, "watch-bookmarkable", bookmarkable);
-}
-Report check_watch_resumable(const WatchCase& w) {
-  return over_all(w, "watch-resumable", resumable);
-}
-Report check_watch_is_create(const WatchCase& w) {
-  return over_all(w, "watch-is-create", is_create);
-}
-Report check_watch_reliable(const WatchCase& w) { return over_all(w, "watch-reliable", reliable); }
-Report check_watch_previous(const WatchCase& w) {
-  return over_all(w, "watch-previous-value", previous);
-}
-Report check_watch_real_time(const WatchCase& w) {
-  return over_all(w, "watch-real-time", real_time);
-}
-Report check_watch_start(const WatchCase& w) { return over_all(w, "watch-start", start); }
-Report check_watch_compacted(const WatchCase& w) {
-  return over_all(w, "watch-compacted", compacted);
-}
-Report check_watch_fragments(const WatchCase& w) {
-  return over_all(w, "watch-fragments", fragments);
-}
-Report check_watch_catches_up(const WatchCase& w) {
-  return over_all(w, "watch-catches-up", catches_up);
-}
-
 std::vector<Report> check_watches(const WatchCase& watches) {
-  constexpr std::array kAll = {
-      check_watch_filter,       check_watch_ordered,   check_watch_unique,    check_watch_atomic,
-      check_watch_bookmarkable, check_watch_start,     check_watch_resumable, check_watch_is_create,
-      check_watch_reliable,     check_watch_previous,  check_watch_real_time, check_watch_compacted,
-      check_watch_fragments,    check_watch_catches_up};
-  std::vector<Report> reports;
-  for (const auto& check : kAll) reports.push_back(check(watches));
-  return reports;
+  return {
+      // Events are of keys and kinds that were asked for.
+      over_all(watches, "watch-filter", filter),
+      // The revisions of events never go back.
+      over_all(watches, "watch-ordered", ordered),
+      // No change is told twice.
+      over_all(watches, "watch-unique", unique),
+      // The changes of one revision come in one response, or in fragments that say so.
+      over_all(watches, "watch-atomic", atomic),
+      // After word of progress up to a revision no event comes of that revision or below, and
+      // progress itself does not go back.
+      over_all(watches, "watch-bookmarkable", bookmarkable),
+      // Nothing is told of a revision before the one asked for, which may lie in the future.
+      over_all(watches, "watch-start", start),
+      // The first event is the first change that matches from the revision asked for on.
+      over_all(watches, "watch-resumable", resumable),
+      // A change that makes a key has version 1, and no other has.
+      over_all(watches, "watch-is-create", is_create),
+      // From the start to the last revision told, the events are all changes that match and no
+      // others.
+      over_all(watches, "watch-reliable", reliable),
+      // The previous value is what the key held before.
+      over_all(watches, "watch-previous-value", previous),
+      // No event arrives before its change was called.
+      over_all(watches, "watch-real-time", real_time),
+      // A watch from a revision that was compacted away is told so, and no other is.
+      over_all(watches, "watch-compacted", compacted),
+      // Fragments only where they were asked for, and each is followed by the rest of its revision.
+      over_all(watches, "watch-fragments", fragments),
+      // A watch that outlasts the time from which nothing disturbs the store is told everything.
+      over_all(watches, "watch-catches-up", catches_up),
+  };
 }
 
 }  // namespace plumbline::checker::mvcc

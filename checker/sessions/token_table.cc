@@ -9,20 +9,6 @@
 namespace plumbline::checker {
 namespace {
 
-struct Hash {
-  std::size_t operator()(const Value* value) const { return value->hash(); }
-};
-struct Equal {
-  bool operator()(const Value* a, const Value* b) const { return *a == *b; }
-};
-
-// The tokens of a value: none of nil, a list's items, else itself.
-std::span<const Value> tokens_of(const Value& value) {
-  if (value.is_nil()) return {};
-  if (value.is_list()) return value.list();
-  return {&value, 1};
-}
-
 bool has_list(const Value* value) { return value != nullptr && value->is_list(); }
 
 bool of_sequences(const Request& request) {
@@ -115,7 +101,7 @@ class KeyBuilder {
 
   bool all_ = true;
   KeyTokens built_;
-  std::unordered_map<const Value*, std::uint32_t, Hash, Equal> numbers_;
+  std::unordered_map<const Value*, std::uint32_t, ValueHash, ValueEqual> numbers_;
   std::span<const Value> previous_;  // What the last of the readers saw.
 };
 

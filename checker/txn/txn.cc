@@ -221,9 +221,7 @@ class Judge {
   }
 
   Report unknown(std::string sentence) {
-    Report report;
-    report.verdict = Verdict::kUnknown;
-    report.sentence = std::move(sentence);
+    Report report = undecided(options_.level, std::move(sentence));
     complete(report);
     return report;
   }
@@ -309,12 +307,8 @@ std::vector<Report> check_transactions(const History& history, const TxnOptions&
   }
   const Result<TxnLevel> level = txn_level_named(options.level);
   if (level) return Judge(history, forbidden_by(level.value()), options).judge();
-  Report report;
-  report.verdict = Verdict::kUnknown;
-  report.property = options.level;
-  report.sentence =
-      "not judged because of an " + unknown_name("level", options.level, checked_txn_levels());
-  return {report};
+  return {undecided(options.level, "not judged because of an " +
+                                       unknown_name("level", options.level, checked_txn_levels()))};
 }
 
 }  // namespace plumbline::checker

@@ -18,6 +18,18 @@ std::string_view name_of(Verdict verdict) {
   return "";
 }
 
+Report undecided(std::string_view property, std::string sentence) {
+  return {.verdict = Verdict::kUnknown,
+          .property = std::string(property),
+          .sentence = std::move(sentence)};
+}
+
+Verdict worst_of(std::span<const Report> reports) {
+  Verdict verdict = Verdict::kValid;
+  for (const Report& report : reports) verdict = merge(verdict, report.verdict);
+  return verdict;
+}
+
 void CheckResult::add(Report report) {
   // Callers may look for a binary key in the sentence, so only ASCII controls are escaped here.
   std::string sentence;

@@ -101,6 +101,12 @@ struct Report {
   friend bool operator==(const Report&, const Report&) = default;
 };
 
+// A report whose verdict is unknown.
+Report undecided(std::string_view property, std::string sentence);
+
+// The worst verdict of the reports; valid if there are none.
+Verdict worst_of(std::span<const Report> reports);
+
 // The leading finding, which the sentence, the identity, the diagram and the witness all show. It
 // is a loss, or otherwise the first of the worst reports: each check puts its clearest finding
 // first. If that one has no proof, the next of its property with a proof takes its place. nullptr

@@ -178,8 +178,9 @@ TEST(Models, EveryModelIsFoundByItsNameAndSaysHowItStarts) {
       {"counter", "0"},
       {"multi-register", "{}"},
   };
-  for (const ModelInfo& info : models()) {
-    EXPECT_EQ(model_named(info.name), &info);
+  for (const std::string_view name : model_names()) {
+    const ModelInfo& info = *model_named(name);
+    EXPECT_EQ(info.name, name);
     const auto model = info.make({});
     std::vector<Entry> none;
     model->meet({});

@@ -1,7 +1,5 @@
 // Every word that a check can put into a report, or that a user can choose, is explained.
 
-#include "checker/explain/topics.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -24,6 +22,119 @@
 
 namespace plumbline::checker {
 namespace {
+
+// Every topic that a check may put into a report, and no other. The tests hold each against the
+// glossary, and this list against the checks' sources and tables.
+constexpr std::string_view kReportTopics[] = {
+    // Linearizability.
+    "stale-read",
+    "lost-update",
+    "lost-write",
+    "lost-append",
+    "future-read",
+    "garbage-read",
+    "never-written",
+    "failed-effect",
+    "failed-write-seen",
+    "resurrected-value",
+    "duplicate-effect",
+    "incompatible-order",
+    "wrong-answer",
+    "wrong-comparison",
+    "not-linearizable",
+    // Sessions.
+    "missed-own-write",
+    "non-monotonic-read",
+    "non-monotonic-write",
+    "write-before-read",
+    "no-version-order",
+    // Revisions, compaction, servers, watches, leases.
+    "revision-claimed-twice",
+    "unexplained-revision",
+    "revision-goes-back",
+    "non-monotonic-revision",
+    "stale-revision",
+    "no-revisions",
+    "read-below-compaction",
+    "false-compacted",
+    "false-future",
+    "divergence",
+    "left-behind",
+    "revisions-lie",
+    "data-wrong",
+    "watch-gap",
+    "watch-duplicate",
+    "watch-reorder",
+    "watch-split",
+    "watch-progress",
+    "watch-filter",
+    "watch-before-start",
+    "watch-is-create",
+    "watch-invented",
+    "watch-wrong-event",
+    "watch-previous",
+    "watch-real-time",
+    "watch-false-compacted",
+    "watch-below-compaction",
+    "watch-fragment",
+    "watch-lags",
+    "lease-ended-early",
+    "lease-for-ever",
+    "lease-lives-on",
+    "lease-torn",
+    "lease-never-granted",
+    "lease-lost",
+    "lease-keys-left",
+    // Locks and caches in front of a store.
+    "stale-token",
+    "two-holders",
+    "change-missed",
+    "stale-for-too-long",
+    // Transactions.
+    "G0",
+    "G0-process",
+    "G0-realtime",
+    "G1a",
+    "G1b",
+    "G1c",
+    "G1c-process",
+    "G1c-realtime",
+    "G-monotonic",
+    "G-single",
+    "G-single-process",
+    "G-single-realtime",
+    "G-nonadjacent",
+    "G-nonadjacent-process",
+    "G-nonadjacent-realtime",
+    "G2-item",
+    "G2-item-process",
+    "G2-item-realtime",
+    "internal",
+    "dirty-update",
+    "fractured-read",
+    "long-fork",
+    "cyclic-versions",
+    "duplicate-elements",
+    // Workloads.
+    "wrong-total",
+    "wrong-account",
+    "nil-balance",
+    "negative-balance",
+    "lost-element",
+    "duplicate",
+    "unexpected-element",
+    "out-of-bounds",
+    "duplicate-id",
+    "reordered-element",
+    "reused-offset",
+    "skipped-offset",
+    "never-read",
+    "not-drained",
+    // A check that could not say.
+    "malformed",
+    "illegal-history",
+    "malformed-history",
+};
 
 using Names = std::set<std::string>;
 
@@ -139,7 +250,7 @@ TEST(Topics, TheListHasThoseOfTheSourcesAndOfTheTables) {
   const auto& written = topics_in_the_sources();
   EXPECT_GE(written.size(), 60U) << "the sources are not where they are looked for";
   for (const auto& [topic, file] : written) {
-    EXPECT_TRUE(listed.contains(topic)) << file << " names " << topic << ", topics.h does not";
+    EXPECT_TRUE(listed.contains(topic)) << file << " names " << topic << ", kReportTopics does not";
   }
   for (const std::string& topic : topics_in_tables()) {
     EXPECT_TRUE(listed.contains(topic)) << topic;

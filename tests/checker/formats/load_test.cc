@@ -10,6 +10,7 @@
 
 #include "checker/formats/micro.h"
 #include "checker/formats/model_guess.h"
+#include "checker/formats/streams.h"
 #include "checker/history/history_format.h"
 #include "tests/checker/formats/loading.h"
 
@@ -177,13 +178,15 @@ TEST(Load, OperationsAreHandedOverAsSoonAsTheyAreKnown) {
       "[{:process 1 :type :invoke :f :read}\n{:process 2 :type :invoke :f :read}"
       "{:process 2 :type :ok :f :read :value 7}\n{:oops}");
   std::vector<std::uint64_t> taken;
-  const auto meta = stream_any_history(in, "h", {}, [&](std::uint64_t index, Operation&& op) {
+  const TakeOperation take = [&](std::uint64_t index, Operation&& op) {
     taken.push_back(index);
     EXPECT_EQ(op.results[0], Value(7));
-  });
+  };
+  Meta meta;
+  const Status read = read_jepsen_edn(in, "h", {}, take, meta);
   EXPECT_EQ(taken, std::vector<std::uint64_t>{1});
-  ASSERT_FALSE(meta.ok());
-  EXPECT_EQ(meta.problem().line, 3U);
+  ASSERT_FALSE(read.ok());
+  EXPECT_EQ(read.problem().line, 3U);
 }
 
 TEST(Load, FilesThatCannotBeRead) {

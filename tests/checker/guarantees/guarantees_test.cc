@@ -15,7 +15,6 @@ TEST(Guarantees, HaveNamesOfTheirOwn) {
   for (const GuaranteeInfo& guarantee : guarantees()) {
     EXPECT_TRUE(names.insert(guarantee.name).second) << guarantee.name;
     EXPECT_EQ(guarantee_named(guarantee.name), &guarantee);
-    EXPECT_FALSE(guarantee.summary.empty());
   }
   EXPECT_EQ(names.size(), guarantee_names().size());
   EXPECT_EQ(guarantee_named("bankk"), nullptr);
@@ -43,10 +42,8 @@ TEST(Guarantees, StandHistoriesThatAreNotTheirs) {
     shape.keys = 3;
     shape.unique_values = dice.percent(50);
     const History history = tampered(linearizable_history(shape, dice), dice);
-    GuaranteeOptions options;
-    options.independent_keys = dice.percent(50);
     for (const GuaranteeInfo& guarantee : guarantees()) {
-      EXPECT_FALSE(reports_of(guarantee.name, history, options).empty());
+      EXPECT_FALSE(reports_of(guarantee.name, history).empty());
     }
   }
   for (const GuaranteeInfo& guarantee : guarantees()) {

@@ -163,15 +163,12 @@ TEST(SetFull, IsUnknownWhenNothingIsStableOrLost) {
   EXPECT_EQ(verdict_of("set-full", h), Verdict::kUnknown);
 }
 
-TEST(SetFull, KeysAreSetsOfTheirOwnUnlessTheyAreTakenTogether) {
+TEST(SetFull, KeysAreSetsOfTheirOwn) {
   HistoryBuilder h;
   add_element(h, 1, 1, 10).ok(20);
   h.call(1, Function::kAdd, "y", {1}, 30).ok(40);
   h.call(1, Function::kRead, "y", {}, 50).ok(60, {list_of({1})});
   EXPECT_EQ(verdict_of("set-full", h), Verdict::kUnknown);  // Nobody read x.
-  GuaranteeOptions together;
-  together.independent_keys = false;
-  EXPECT_EQ(verdict_of("set-full", h, together), Verdict::kValid);
 }
 
 // --- Twins

@@ -66,7 +66,8 @@ struct PlainOrders {
 };
 
 TEST(ValidOrder, IsAsLongAsTheReferenceImplementationFindsForEachModel) {
-  for (const ModelInfo& info : models()) {
+  for (const std::string_view name : model_names()) {
+    const ModelInfo& info = *model_named(name);
     if (info.name == "mvcc") continue;  // It has no plain model; see the examples below.
     const auto plain = plain_model(info.name);
     int compared = 0;

@@ -45,21 +45,15 @@ Request about(const mkv::Partition& partition) {
   return request;
 }
 
-partition::Client::Options with_token(const ClientContext& context, const char* token) {
-  partition::Client::Options options = client_options(context);
-  options.token = token;
-  return options;
-}
-
 // Sends each form of each call of the control service, also about partitions that it saw long ago.
 class PartitionAdmin final : public ChoosingLoop {
  public:
   explicit PartitionAdmin(ClientContext context)
       : ChoosingLoop(context),
         scenario_(context.scenario),
-        store_(context.world, with_token(context, kControlToken)),
-        stranger_(context.world, with_token(context, context.slot.id % 2 == 0 ? "" : "simulated")) {
-  }
+        store_(context.world, client_options(context, kControlToken)),
+        stranger_(context.world,
+                  client_options(context, context.slot.id % 2 == 0 ? "" : "simulated")) {}
 
  private:
   void operate(Yield& yield, std::uint64_t n) override {

@@ -13,16 +13,11 @@ const trace::Probe kCaughtUp{"partition.binlog_followed", trace::Probe::Need::kO
 
 constexpr Duration kSteerAgainAfter = milliseconds(200);
 
-partition::Client::Options options_with_token(const ClientContext& context) {
-  partition::Client::Options options = client_options(context);
-  options.token = token_of(context.scenario);
-  return options;
-}
-
 class Steerer final : public ChoosingLoop {
  public:
   explicit Steerer(ClientContext context)
-      : ChoosingLoop(context), store_(context.world, options_with_token(context)) {}
+      : ChoosingLoop(context),
+        store_(context.world, client_options(context, token_of(context.scenario))) {}
 
  private:
   using Steer = mkv::SteerRequest;

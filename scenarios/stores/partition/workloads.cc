@@ -51,8 +51,9 @@ std::string token_of(const Scenario& scenario) {
   return scenario.option("token") != 0 ? kControlToken : "";
 }
 
-partition::Client::Options client_options(const ClientContext& context) {
+partition::Client::Options client_options(const ClientContext& context, std::string token) {
   partition::Client::Options options;
+  options.token = std::move(token);
   for (const Server& server : context.servers) options.servers.push_back(server.address);
   const auto first = static_cast<std::ptrdiff_t>(context.slot.id % options.servers.size());
   std::rotate(options.servers.begin(), options.servers.begin() + first, options.servers.end());

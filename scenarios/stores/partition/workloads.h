@@ -30,7 +30,7 @@ Bytes boundary(const Scenario& scenario, std::uint64_t number);
 std::size_t count_judged_keys(const Scenario& scenario);
 Bytes judged_key(std::size_t number);
 
-partition::Client::Options client_options(const ClientContext& context);
+partition::Client::Options client_options(const ClientContext& context, std::string token = "");
 class PartitionAudit;
 // Null in a run with real processes.
 PartitionAudit* audit_of(const ClientContext& context);

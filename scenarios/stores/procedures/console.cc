@@ -181,6 +181,14 @@ bool Console::serves_apart(const Machine& machine) {
   return false;
 }
 
+bool Console::holds_within(Duration time, const std::function<bool()>& holds) {
+  for (const TrueTime end = now() + time; now() < end; sleep(milliseconds(300))) {
+    if (judge.has_objected()) return false;
+    if (holds()) return true;
+  }
+  return false;
+}
+
 bool Console::serves() {
   for (const Instant end = soon(); world_.clock.now() < end; sleep(milliseconds(200))) {
     for (const Machine& one : site.machines) {

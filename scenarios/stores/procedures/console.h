@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -44,6 +45,8 @@ class Console {
 
   // Whether the store of these machines takes a write within some seconds.
   bool serves();
+  // Asks every 300 ms until `holds` is true, `time` has passed, or the judge has objected.
+  bool holds_within(Duration time, const std::function<bool()>& holds);
   // The same for a second cluster, whose keys the judge does not know.
   bool serves_apart(const Machine& machine);
   bool read(const Machine& machine, std::int64_t key) {

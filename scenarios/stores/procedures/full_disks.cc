@@ -83,16 +83,8 @@ class FullDisks {
     return {yield_, context_.world, at.clients, context_.world.clock.now() + seconds(1)};
   }
 
-  bool holds_within(Duration time, const std::function<bool()>& holds) {
-    for (const TrueTime end = console_.now() + time; console_.now() < end;) {
-      if (console_.judge.has_objected()) return false;
-      if (holds()) return true;
-      console_.sleep(milliseconds(300));
-    }
-    return false;
-  }
   void expect(const std::string& otherwise, const std::function<bool()>& holds) {
-    if (holds_within(kCuredWithin, holds) || console_.judge.has_objected()) return;
+    if (console_.holds_within(kCuredWithin, holds) || console_.judge.has_objected()) return;
     std::string text = "a full store does not recover: " + otherwise + ".";
     for (const Machine* const one : site_.in_service()) text += " " + describe_disk(*one);
     for (const diagnosis::Finding& one : console_.status().diagnosis.findings)
@@ -144,7 +136,8 @@ class FullDisks {
   void fill() {
     const std::uint64_t most =
         2 * small_bytes_ / (context_.slot.spec.value_bytes.low + padding_ + 1);
-    while (written_ < most && holds_within(kFullAfter, [this] { return write(next_ballast()); }))
+    while (written_ < most &&
+           console_.holds_within(kFullAfter, [this] { return write(next_ballast()); }))
       ++written_;
   }
 
@@ -179,7 +172,7 @@ class FullDisks {
     for (bool has_space = true; has_space;) {
       const std::string value = *next_ballast().value;
       for (std::size_t i = 0; i < count; ++i) keys.push_back("/" + key_of(written_++));
-      has_space = holds_within(kFullAfter, [&] {
+      has_space = console_.holds_within(kFullAfter, [&] {
         return succeeds_anywhere(
             [&](const Call& at) { return put_all(at, std::span(keys).last(count), value, lease); });
       });

@@ -142,19 +142,11 @@ class SlowClients {
       return change_key(site_.kind, call(*at), one);
     });
   }
-  bool holds_within(Duration time, const std::function<bool()>& holds) {
-    for (const TrueTime end = console_.now() + time; console_.now() < end;) {
-      if (console_.judge.has_objected()) return false;
-      if (holds()) return true;
-      console_.sleep(milliseconds(300));
-    }
-    return false;
-  }
   void expect(const std::string& otherwise, const std::function<bool()>& holds) {
     // A full node of a ring rewrites about one table a second, whatever its clients do.
     const std::uint64_t tables = site_.kind.is_ring() ? capacity_ / kSmallEngine.table_bytes : 0;
     const Duration time = kSpaceReturnsWithin + seconds(static_cast<std::int64_t>(tables));
-    if (!holds_within(time, holds) && !console_.judge.has_objected()) object(otherwise);
+    if (!console_.holds_within(time, holds) && !console_.judge.has_objected()) object(otherwise);
   }
   void object(const std::string& what) {
     console_.judge.object("others-are-served", "the store does not serve while " +
@@ -170,7 +162,7 @@ class SlowClients {
   // Until the store has so many bytes, or refuses.
   void fill(std::uint64_t bytes) {
     while (written_ * value_bytes_ < bytes &&
-           holds_within(seconds(3), [this] { return write_next(); }))
+           console_.holds_within(seconds(3), [this] { return write_next(); }))
       ++written_;
   }
 

@@ -106,9 +106,4 @@ std::uint32_t RaftSteps::keep(Finding finding, std::uint32_t replica) {
   return static_cast<std::uint32_t>(outcomes_.size() - 1);
 }
 
-std::uint64_t RaftSteps::bytes() const {
-  return slots_.capacity() * sizeof(Slot) + outcomes_.capacity() * sizeof(Outcome) +
-         sent_.capacity() * 4;
-}
-
 }  // namespace plumbline::model

@@ -33,7 +33,6 @@ class RaftSteps {
     return sent_.data() + outcome.first;
   }
   const Finding& finding(const Outcome& outcome) const { return findings_[outcome.finding]; }
-  std::uint64_t bytes() const;
 
  private:
   struct Slot {

@@ -172,6 +172,12 @@ Result<Meta> stream_in_format(std::istream& in, const std::string& file, const L
 
 }  // namespace
 
+Result<Meta> stream_any_history(std::istream& in, const std::string& file,
+                                const LoadOptions& options, const TakeOperation& take) {
+  const MaelstromWorkload* written_by = nullptr;
+  return stream_in_format(in, file, options, take, written_by);
+}
+
 Result<History> load_history(std::istream& in, const std::string& file,
                              const LoadOptions& options) {
   History history;

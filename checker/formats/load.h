@@ -32,6 +32,13 @@ struct LoadOptions {
   std::string workload = {};
 };
 
+// Hands over each operation once its outcome is known, with its index in the history, and returns
+// what the history is about. Memory is needed for open operations and one entry only. Whatever is
+// wrong with the input is one Problem; operations may have been handed over before it.
+// A history in `micro` is held whole.
+Result<Meta> stream_any_history(std::istream& in, const std::string& file,
+                                const LoadOptions& options, const TakeOperation& take);
+
 // The whole history. It keeps the invariants of History.
 Result<History> load_history(std::istream& in, const std::string& file,
                              const LoadOptions& options = {});

@@ -54,7 +54,8 @@ class Case(unittest.TestCase):
         """Returns the failures of the report, by their identities."""
         shutil.rmtree(self.place.path / "out", ignore_errors=True)
         self.tool(*words, "--jobs=1", "--out=out", "--progress=none", code=code)
-        return {one["identity"]: one for one in json.loads(self.read("out/suite.json"))["failures"]}
+        suite = json.loads(self.read("out/suite.json"))
+        return {one["identity"]: one for one in (suite["failures"] if code else [])}
 
     def sim(self, *words, code=1):
         return self.campaign("sim", "--faults=none", "--seeds=1", "--explain=0", *words, code=code)

@@ -7,12 +7,13 @@
 
 namespace plumbline {
 
-// The whole text as a decimal number. None if it is anything else, or does not fit.
-template <class Number>
-std::optional<Number> parse_number(std::string_view text) {
+// The whole text as a number, which is decimal unless an integer is given a `base`. None if it is
+// anything else, or does not fit.
+template <class Number, class... Base>
+std::optional<Number> parse_number(std::string_view text, Base... base) {
   Number number = 0;
   const char* const end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, number);
+  const auto parsed = std::from_chars(text.data(), end, number, base...);
   if (parsed.ec != std::errc() || parsed.ptr != end) return std::nullopt;
   return number;
 }

@@ -4,7 +4,6 @@
 #include <xxhash.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <fstream>
 
 #include "nodes/base/hex.h"
@@ -16,16 +15,6 @@ namespace plumbline::sim {
 namespace {
 
 constexpr std::uint64_t kReservedMax = 1 << 20;  // records
-
-std::string milliseconds_text(std::uint64_t value) {
-  const auto ns = static_cast<std::int64_t>(value);
-  const std::uint64_t size = ns < 0 ? 0 - value : value;
-  char text[48];
-  std::snprintf(text, sizeof text, "%s%llu.%03llu ms", ns < 0 ? "-" : "",
-                static_cast<unsigned long long>(size / 1'000'000),
-                static_cast<unsigned long long>(size / 1'000 % 1'000));
-  return text;
-}
 
 }  // namespace
 
@@ -98,51 +87,6 @@ std::vector<TraceRecord> TraceRecorder::kept() const {
 const trace::Kind* TraceRecorder::kind(std::uint64_t id) const {
   const auto found = kinds_.find(id);
   return found == kinds_.end() ? nullptr : found->second;
-}
-
-std::string TraceRecorder::text(const TraceRecord& record) const {
-  const trace::Kind* const which = kind(record.kind);
-  if (which == nullptr) return "(unknown kind " + hex16(record.kind) + ")";
-  const std::uint64_t numbers[4] = {record.a, record.b, record.c, record.d};
-  const std::string_view format = which->text;
-  std::string result;
-  for (std::size_t i = 0; i < format.size(); ++i) {
-    const std::size_t close = format[i] == '{' ? format.find('}', i) : std::string_view::npos;
-    if (close == std::string_view::npos || close < i + 2 || format[i + 1] < 'a' ||
-        format[i + 1] > 'd') {
-      result.push_back(format[i]);
-      continue;
-    }
-    const std::uint64_t value = numbers[format[i + 1] - 'a'];
-    const std::string_view how = format.substr(i + 2, close - i - 2);
-    const auto word = names_.find(value);
-    if (how == ":ms")
-      result.append(milliseconds_text(value));
-    else if (how == ":name" && word != names_.end())
-      result.append(word->second);
-    else if (how == ":x" || how == ":name")
-      result.append(hex16(value));
-    else
-      result.append(std::to_string(value));
-    i = close;
-  }
-  return result;
-}
-
-std::string TraceRecorder::render(const TraceRecord& record) const {
-  char time[32];
-  std::snprintf(time, sizeof time, "%lld.%09lld",
-                static_cast<long long>(record.time_ns / 1'000'000'000),
-                static_cast<long long>(record.time_ns % 1'000'000'000));
-  std::string who = "world";
-  if (record.node != 0) {
-    const auto named = nodes_.find(record.node);
-    who = named == nodes_.end() ? "n" + std::to_string(record.node) : named->second;
-    who.append(".").append(std::to_string(record.incarnation));
-  }
-  const trace::Kind* const which = kind(record.kind);
-  return std::string(time) + " " + who + " " + (which == nullptr ? "?" : which->name) + " " +
-         text(record);
 }
 
 std::string TraceRecorder::header() const {

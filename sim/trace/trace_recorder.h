@@ -56,10 +56,6 @@ class TraceRecorder {
   // Counts by trace::Probe::index().
   const std::vector<std::uint64_t>& probe_counts() const { return probes_; }
 
-  // "12.034567890 n1.2 raft.vote_granted grants its vote of term 3 to r2"
-  std::string render(const TraceRecord& record) const;
-  // The record's text alone.
-  std::string text(const TraceRecord& record) const;
   const trace::Kind* kind(std::uint64_t id) const;
 
   // The header line of TRACE_FORMAT.md, without its '\n'.

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <cstdio>
 #include <cstring>
 #include <fstream>
 #include <iterator>
@@ -19,23 +18,6 @@ const trace::Probe kProbe{"test.sim_probe"};
 TraceRecord record(const trace::Kind& kind, std::uint64_t a, std::uint64_t b = 0,
                    std::uint64_t c = 0, std::uint64_t d = 0) {
   return {12'034'567'890, 4, kind.id, 2, 1, a, b, c, d};
-}
-
-TEST(TraceRecorder, RendersTextOnlyFromTheKind) {
-  TraceRecorder trace(1, {});
-  trace.add_node(NodeId(2), "n2");
-  const TraceRecord moved =
-      record(kMove, trace.name("the log"), static_cast<std::uint64_t>(-1'500'000), 255, 42);
-  trace.record(kMove, moved);
-  EXPECT_EQ(trace.text(moved),
-            "moves the log by -1.500 ms, flags 00000000000000ff, 42 {unknown} {a");
-  EXPECT_EQ(trace.render(moved).substr(0, 28), "12.034567890 n2.1 test.move ");
-  EXPECT_EQ(
-      trace.text(record(kOther, 0)), "(unknown kind " + [] {
-        char text[17];
-        std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(kOther.id));
-        return std::string(text);
-      }() + ")");
 }
 
 TEST(TraceRecorder, TheHashCoversEveryFieldAndTheOrder) {

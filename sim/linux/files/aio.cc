@@ -261,11 +261,7 @@ void Aio::get_events(Thread& thread, const Call& call) {
                    {reinterpret_cast<const char*>(&event), sizeof event});
     }
     thread.store(context.ring + offsetof(RingHeader, head), head);
-    if (given > 0) {
-      program_.scheduler.count_progress();
-    } else {
-      program_.scheduler.count_empty_poll();
-    }
+    program_.scheduler.count_poll(given > 0);
     thread.answer(given);
   };
   if (count() >= least || (deadline && deadline <= program_.scheduler.now())) return give();

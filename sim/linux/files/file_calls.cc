@@ -72,11 +72,7 @@ long move_bytes(Program& program, Thread& thread, const Transfer& transfer) {
     return result;
   }
   if (result > 0 || (result == 0 && transfer.is_write)) scheduler.wake({Event::kFiles});
-  if (result > 0) {
-    scheduler.count_progress();
-  } else {
-    scheduler.count_empty_poll();
-  }
+  scheduler.count_poll(result > 0);
   scheduler.yield();
   done += std::max(result, 0L);
   if (result > 0 && rest_of(transfer, done) && must_move_all(program, transfer)) {
@@ -109,11 +105,7 @@ bool receive_without_attempt(Program& program, Thread& thread, const Transfer& t
     ::recv(copy, bytes, size, MSG_DONTWAIT);
     program.scheduler.wake({Event::kFiles});
   }
-  if (size > 0) {
-    program.scheduler.count_progress();
-  } else {
-    program.scheduler.count_empty_poll();
-  }
+  program.scheduler.count_poll(size > 0);
   thread.answer(result);
   return true;
 }

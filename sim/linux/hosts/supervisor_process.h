@@ -29,7 +29,6 @@ class SupervisorProcess {
   // The answer ends with Done, AllStacks or Stopped.
   // REQUIRES: no earlier answer has ended with Stopped.
   std::vector<Note> exchange(const std::vector<Note>& notes) const;
-  pid_t id() const { return id_; }
 
  private:
   pid_t id_ = -1;

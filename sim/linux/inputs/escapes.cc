@@ -1,13 +1,13 @@
 #include "sim/linux/inputs/escapes.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "nodes/base/hex.h"
+#include "nodes/base/parse_number.h"
 #include "nodes/base/utf8.h"
 
 namespace plumbline::inputs {
@@ -19,13 +19,6 @@ struct Unescaped {
   std::size_t size = 0;
 };
 
-std::optional<std::uint32_t> code_in(std::string_view digits, int base) {
-  std::uint32_t code = 0;
-  const char* const last = digits.data() + digits.size();
-  const auto [end, error] = std::from_chars(digits.data(), last, code, base);
-  return error == std::errc() && end == last ? std::optional(code) : std::nullopt;
-}
-
 // JSON within JSON has more than one backslash.
 Unescaped read_backslash(std::string_view text) {
   const std::size_t at = text.find_first_not_of('\\');
@@ -33,13 +26,13 @@ Unescaped read_backslash(std::string_view text) {
   if (const auto byte = from_hex(text.substr(at + 1, 2)); byte && !byte->empty() && text[at] == 'x')
     return {*byte, at + 3};
   const std::string_view digits = text.substr(at + 1, 4);
-  const std::optional<std::uint32_t> code = code_in(digits, 16);
+  const auto code = parse_number<std::uint32_t>(digits, 16);
   if (text[at] != 'u' || digits.size() < 4 || !code)
     return {{text[at] == 't' ? '\t' : text[at]}, at + 1};
   const std::size_t low = text.find_first_not_of('\\', at + 5);
   if (*code >> 10 != 0x36 || low == std::string_view::npos || low + 5 > text.size())
     return {encode_utf8(*code), at + 5};
-  const std::uint32_t rest = code_in(text.substr(low + 1, 4), 16).value_or(0);
+  const std::uint32_t rest = parse_number<std::uint32_t>(text.substr(low + 1, 4), 16).value_or(0);
   return {encode_utf8(0x10000 + ((*code & 0x3ff) << 10) + (rest & 0x3ff)), low + 5};
 }
 
@@ -52,7 +45,8 @@ Unescaped read_entity(std::string_view text) {
   const std::size_t end = text.substr(0, 10).find(';');
   if (!text.starts_with("&#") || end == std::string_view::npos) return {};
   const std::size_t first = text[2] == 'x' ? 3 : 2;
-  const auto code = code_in(text.substr(first, end - first), first == 3 ? 16 : 10);
+  const auto code =
+      parse_number<std::uint32_t>(text.substr(first, end - first), first == 3 ? 16 : 10);
   return code ? Unescaped{encode_utf8(*code), end + 1} : Unescaped{};
 }
 

@@ -14,9 +14,10 @@
 #include <cstdint>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <utility>
+
+#include "sim/linux/inputs/whole_file.h"
 
 namespace plumbline::inputs {
 namespace {
@@ -46,10 +47,6 @@ std::map<std::string, unsigned long> list_mount_points() {
   return mounts;
 }
 
-bool write_setting(const char* path, const std::string& text) {
-  return (std::ofstream(path) << text << std::flush).good();
-}
-
 bool enter_own_user_namespace() {
   const auto same = [](unsigned id) {
     return std::to_string(id) + " " + std::to_string(id) + " 1";
@@ -57,8 +54,8 @@ bool enter_own_user_namespace() {
   const std::string user = same(::geteuid());
   const std::string group = same(::getegid());
   return ::unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0 &&
-         write_setting("/proc/self/setgroups", "deny") &&
-         write_setting("/proc/self/uid_map", user) && write_setting("/proc/self/gid_map", group);
+         write_file("/proc/self/setgroups", "deny") && write_file("/proc/self/uid_map", user) &&
+         write_file("/proc/self/gid_map", group);
 }
 
 // One mount at a time, because Linux can change a whole tree only since 5.12.

@@ -20,4 +20,8 @@ std::string text_of_small_file(const std::filesystem::path& path) {
   return text ? std::move(*text) : std::string();
 }
 
+bool write_file(const std::filesystem::path& path, std::string_view bytes) {
+  return (std::ofstream(path, std::ios::binary) << bytes << std::flush).good();
+}
+
 }  // namespace plumbline::inputs

@@ -17,6 +17,7 @@
 #include <fstream>
 #include <set>
 
+#include "sim/linux/inputs/whole_file.h"
 #include "sim/linux/machine/fixed_machine.h"
 #include "sim/linux/machine/split_overlay.h"
 #include "sim/linux/protocol/host_protocol.h"
@@ -45,10 +46,6 @@ Descriptor hold(const char* path) {
   const int file = ::open(path, O_RDONLY | O_CLOEXEC);
   require(file >= 0, std::string("open ") + path);
   return Descriptor(file);
-}
-
-bool write_file(const fs::path& path, const std::string& text) {
-  return (std::ofstream(path) << text << std::flush).good();
 }
 
 bool change_mounts(const fs::path& path, std::uint64_t set, std::uint64_t clear, int flags = 0) {
@@ -85,7 +82,7 @@ void uncover(const fs::path& folder, const fs::path& name) {
   if (fs::is_directory(name, error)) {
     fs::create_directory(folder / name, error);
   } else {
-    write_file(folder / name, "");
+    inputs::write_file(folder / name, "");
   }
   bind_mount(name, folder / name);
 }
@@ -114,7 +111,7 @@ void mount_kernel_files() {
   cover("/sys", "755");
   fs::create_directories("/sys/devices/system/cpu/cpu0");
   for (const auto& [path, text] : fixed_kernel_files()) {
-    if (path.starts_with("/sys/")) write_file(path, text + "\n");
+    if (path.starts_with("/sys/")) inputs::write_file(path, text + "\n");
   }
 }
 
@@ -161,7 +158,7 @@ void mount_names(const std::vector<HostLayout>& servers) {
                                accounts_without_passwords()};
   for (int i = 0; const std::string path : kNameFiles) {
     const std::string own = fmt::format("{}/{}", kHostsFolder, name_file_of(i));
-    require(write_file(own, texts[i++]) && (!fs::exists(path) || bind_mount(own, path)),
+    require(inputs::write_file(own, texts[i++]) && (!fs::exists(path) || bind_mount(own, path)),
             "mount " + path);
   }
 }
@@ -170,8 +167,10 @@ void mount_names(const std::vector<HostLayout>& servers) {
 bool enter_user_namespace() {
   const std::string user = fmt::format("0 {} 1", ::geteuid()),
                     group = fmt::format("0 {} 1", ::getegid());
-  return ::unshare(CLONE_NEWUSER | kOfHost) == 0 && write_file("/proc/self/setgroups", "deny") &&
-         write_file("/proc/self/uid_map", user) && write_file("/proc/self/gid_map", group) &&
+  return ::unshare(CLONE_NEWUSER | kOfHost) == 0 &&
+         inputs::write_file("/proc/self/setgroups", "deny") &&
+         inputs::write_file("/proc/self/uid_map", user) &&
+         inputs::write_file("/proc/self/gid_map", group) &&
          change_mounts("/", kReadOnly | kNoDevices, 0, kRecursive);
 }
 

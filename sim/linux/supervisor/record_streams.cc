@@ -7,12 +7,12 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "sim/linux/files/real_file.h"
+#include "sim/linux/inputs/whole_file.h"
 #include "sim/linux/machine/disk_mounts.h"
 #include "sim/linux/protocol/sdk_paths.h"
 #include "sim/linux/records/record_folder.h"
@@ -29,7 +29,7 @@ namespace fs = std::filesystem;
 Descriptor sdk_folder;  // which all hosts share; a Maelstrom node has none
 
 void create_sdk_file(const std::string& path, const std::string& bytes, int mode) {
-  require_of_machine((std::ofstream(path) << bytes << std::flush).good(), "write " + path);
+  require_of_machine(inputs::write_file(path, bytes), "write " + path);
   fs::permissions(path, static_cast<fs::perms>(mode));
 }
 

@@ -153,6 +153,7 @@ class Scheduler {
   void count_log();
   void count_empty_poll();
   void count_progress() { threads_.at(running_).idle = {}; }
+  void count_poll(bool has_found) { return has_found ? count_progress() : count_empty_poll(); }
 
   // Each read returns last_reading() + clock_tick(). The next reads_left() reads have the same
   // tick, and let no other thread run.

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <future>
 
 #include "nodes/base/assert.h"
@@ -25,6 +24,7 @@
 #include "scenarios/subjects/script/script_run.h"
 #include "scenarios/workload/stalling_streams.h"
 #include "sim/linux/inputs/variables.h"
+#include "sim/linux/inputs/whole_file.h"
 
 namespace plumbline::harness {
 
@@ -186,11 +186,8 @@ Status ProcessCluster::set_arguments() {
   if (is_launched()) return launch_commands();
   const auto& program = options_.system->program;
   const std::string file = directory_of("scenario.json");
-  if (!program) {
-    std::ofstream written(file, std::ios::binary);
-    written << scenarios::to_json(scenario_) << std::flush;
-    if (!written) return Error{Errc::kIo, "cannot write " + file};
-  }
+  if (!program && !inputs::write_file(file, scenarios::to_json(scenario_)))
+    return Error{Errc::kIo, "cannot write " + file};
   for (const NodeId node : nodes_) {
     scenarios::ProcessContext context{
         .scenario = scenario_,

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 
 #include "checker/history/writer.h"
 #include "checker/verdict/verdict_json.h"
@@ -20,6 +19,7 @@
 #include "scenarios/run/stuck.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
+#include "sim/linux/inputs/whole_file.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -184,10 +184,8 @@ Json fault_json(const FaultPeriod& period, const Scenario& scenario, TrueTime ru
 }
 
 Status write_text(const std::filesystem::path& path, const std::string& text) {
-  std::ofstream file(path, std::ios::binary | std::ios::trunc);
-  file << text << std::flush;
-  if (!file) return Error{Errc::kIo, "cannot write " + path.string()};
-  return {};
+  if (inputs::write_file(path, text)) return {};
+  return Error{Errc::kIo, "cannot write " + path.string()};
 }
 
 Status write_further_files(const std::filesystem::path& directory, const SimCluster& cluster) {

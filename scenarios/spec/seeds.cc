@@ -2,19 +2,13 @@
 
 #include <charconv>
 
+#include "nodes/base/parse_number.h"
+
 namespace plumbline::scenarios {
 namespace {
 
 constexpr std::size_t kCommitDigits = 40;
 constexpr std::size_t kSeedDigits = 16;
-
-std::optional<std::uint64_t> number(std::string_view text, int base) {
-  std::uint64_t value = 0;
-  const char* end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, value, base);
-  if (error != std::errc() || stop != end) return std::nullopt;
-  return value;
-}
 
 bool is_commit(std::string_view text) {
   return text.size() == kCommitDigits &&
@@ -22,9 +16,10 @@ bool is_commit(std::string_view text) {
 }
 
 std::optional<std::uint64_t> seed_of(std::string_view text) {
-  if (is_commit(text)) return number(text.substr(0, kSeedDigits), 16);
-  if (text.starts_with("0x") || text.starts_with("0X")) return number(text.substr(2), 16);
-  return number(text, 10);
+  if (is_commit(text)) return parse_number<std::uint64_t>(text.substr(0, kSeedDigits), 16);
+  if (text.starts_with("0x") || text.starts_with("0X"))
+    return parse_number<std::uint64_t>(text.substr(2), 16);
+  return parse_number<std::uint64_t>(text);
 }
 
 }  // namespace
@@ -49,7 +44,7 @@ Result<SeedRange> parse_seed_range(std::string_view text) {
   };
   const std::size_t dots = text.find("..");
   if (dots == std::string_view::npos) {
-    const auto count = number(text, 10);
+    const auto count = parse_number<std::uint64_t>(text);
     if (!count || *count == 0) return refuse("write a count from 1, or A..B");
     return SeedRange{std::nullopt, *count};
   }

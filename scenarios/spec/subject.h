@@ -15,4 +15,10 @@ extern const Subject kLaunchSubject;
 extern const Subject kComposeSubject;
 extern const Subject kCommandSubject;
 
+// Whether the script of the servers has the clients too. Otherwise they are those of the store that
+// the scenario names.
+inline bool has_script_clients(const Scenario& scenario) {
+  return scenario.system == kScriptSubject.system;
+}
+
 }  // namespace plumbline::scenarios

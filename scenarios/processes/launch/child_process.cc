@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "sim/linux/descriptors/close_from.h"
+#include "sim/linux/descriptors/exec_words.h"
 #include "sim/linux/inputs/mounts.h"
 
 extern char** environ;
@@ -110,6 +111,11 @@ int raised(int descriptor) {
 
 }  // namespace
 
+ProcessEnd ProcessEnd::of_status(int status) {
+  if (WIFSIGNALED(status)) return {.by_signal = true, .code = WTERMSIG(status)};
+  return {.code = WEXITSTATUS(status)};
+}
+
 std::string ProcessEnd::text() const {
   if (!by_signal) return "exit code " + std::to_string(code);
   return "signal " + std::to_string(code) + " (" + ::strsignal(code) + ")";
@@ -117,11 +123,8 @@ std::string ProcessEnd::text() const {
 
 Result<std::unique_ptr<ChildProcess>> ChildProcess::start(const ChildOptions& options) {
   Prepared prepared;
-  prepared.arguments.push_back(const_cast<char*>(options.program.c_str()));
-  for (const std::string& argument : options.arguments) {
-    prepared.arguments.push_back(const_cast<char*>(argument.c_str()));
-  }
-  prepared.arguments.push_back(nullptr);
+  prepared.arguments = descriptors::pointers_to(options.arguments);
+  prepared.arguments.insert(prepared.arguments.begin(), const_cast<char*>(options.program.c_str()));
   prepared.environment = environment_with(options.environment);
   prepared.namespaces = options.namespaces;
   prepared.channel = options.channel;
@@ -164,24 +167,16 @@ void ChildProcess::signal(int number) {
   if (!ended()) ::kill(id_, number);
 }
 
-void ChildProcess::note(int status) {
-  if (WIFSIGNALED(status)) {
-    end_ = ProcessEnd{true, WTERMSIG(status)};
-  } else {
-    end_ = ProcessEnd{false, WEXITSTATUS(status)};
-  }
-}
-
 std::optional<ProcessEnd> ChildProcess::ended() {
   int status = 0;
-  if (!end_ && ::waitpid(id_, &status, WNOHANG) == id_) note(status);
+  if (!end_ && ::waitpid(id_, &status, WNOHANG) == id_) end_ = ProcessEnd::of_status(status);
   return end_;
 }
 
 ProcessEnd ChildProcess::wait() {
   int status = 0;
   while (!end_) {
-    if (::waitpid(id_, &status, 0) == id_) note(status);
+    if (::waitpid(id_, &status, 0) == id_) end_ = ProcessEnd::of_status(status);
   }
   return *end_;
 }

@@ -16,7 +16,8 @@ struct ProcessEnd {
   bool by_signal = false;
   int code = 0;  // of its exit, or the signal's number
 
-  std::string text() const;  // "exit code 1", "signal 6 (Aborted)"
+  static ProcessEnd of_status(int status);  // of waitpid
+  std::string text() const;                 // "exit code 1", "signal 6 (Aborted)"
 };
 
 struct ChildOptions {
@@ -56,7 +57,6 @@ class ChildProcess {
 
  private:
   explicit ChildProcess(pid_t id) : id_(id) {}
-  void note(int status);
 
   pid_t id_;
   std::optional<ProcessEnd> end_;

@@ -1,7 +1,6 @@
 #include "scenarios/subjects/command/command_host.h"
 
 #include <fmt/format.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <utility>
@@ -140,10 +139,8 @@ void CommandHost::take_output(World& world, std::string_view bytes, bool is_stdo
 void CommandHost::finish(std::optional<programs::Stopped> stopped) {
   if (!on_end_) return;
   outcome_.stopped = std::move(stopped);
-  if (const std::optional<int> status = process_ ? process_->status() : std::nullopt) {
-    outcome_.end = {WIFSIGNALED(*status),
-                    WIFEXITED(*status) ? WEXITSTATUS(*status) : WTERMSIG(*status)};
-  }
+  if (const std::optional<int> status = process_ ? process_->status() : std::nullopt)
+    outcome_.end = harness::ProcessEnd::of_status(*status);
   simulation_.cancel(limit_);
   simulation_.schedule(simulation_.now(), [this, on_end = std::exchange(on_end_, {})] {
     const sim::DiskState& disk = simulation_.disk(kHostNode);

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "nodes/base/for_terminal.h"
+#include "nodes/base/lower_case.h"
 #include "real/asio/typed_file.h"
 #include "scenarios/processes/launch/child_process.h"
 #include "scenarios/processes/launch/launch_command.h"
@@ -42,8 +43,7 @@ Result<std::string> text_of_file(const std::string& path) {
 }
 
 bool ends_like_yaml(const std::string& path) {
-  std::string ending = std::filesystem::path(path).extension();
-  std::ranges::transform(ending, ending.begin(), [](unsigned char c) { return std::tolower(c); });
+  const std::string ending = lower_case(std::filesystem::path(path).extension().string());
   return ending == ".yaml" || ending == ".yml";
 }
 

@@ -10,16 +10,6 @@
 
 namespace plumbline::harness {
 
-Result<std::unique_ptr<ClientPipes>> ClientPipes::start(real::EventLoop& loop,
-                                                        ChildOptions options) {
-  auto pipes = open(loop, options);
-  if (!pipes) return pipes;
-  auto process = ProcessTree::start(std::move(options));
-  if (!process) return process.error();
-  (*pipes)->process_ = std::move(*process);
-  return pipes;
-}
-
 Result<std::unique_ptr<ClientPipes>> ClientPipes::open(real::EventLoop& loop,
                                                        ChildOptions& options) {
   std::array<int, 2> ends{};

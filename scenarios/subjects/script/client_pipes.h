@@ -11,13 +11,10 @@
 
 namespace plumbline::harness {
 
-// A process that reads lines from one pipe, and writes lines to another. It ends with this object.
+// The pipe from which a process reads lines, and the one to which it writes lines.
 class ClientPipes {
  public:
-  // Errors: kNotFound, kIo.
-  static Result<std::unique_ptr<ClientPipes>> start(real::EventLoop& loop, ChildOptions options);
-  // Only the pipes, which it enters in `options`. Their ends stay open as long as
-  // ends_of_process() has an owner.
+  // Enters the pipes in `options`. Their ends stay open as long as ends_of_process() has an owner.
   static Result<std::unique_ptr<ClientPipes>> open(real::EventLoop& loop, ChildOptions& options);
   std::shared_ptr<const void> ends_of_process() const { return ends_; }
 
@@ -38,7 +35,6 @@ class ClientPipes {
   std::shared_ptr<std::pair<Handle, Handle>> ends_;
   boost::asio::posix::stream_descriptor output_;
   std::string received_;
-  std::unique_ptr<ProcessTree> process_;
 };
 
 }  // namespace plumbline::harness

@@ -187,14 +187,4 @@ checker::Operation ClientProcess::exchange(Yield& yield, const checker::Operatio
   return unanswered;
 }
 
-checker::Operation ClientProcess::call(Yield& yield, checker::Function function,
-                                       const std::string& key, checker::Value::List arguments) {
-  scenarios::Recorder& recorder = context_.recorder;
-  const std::size_t index = recorder.invoked(id_, function, key, std::move(arguments));
-  checker::Operation answer = ask(yield, checker::Operation(recorder.history().operations[index]));
-  answer.set_server(context_.scenario.node_name(node_.value));
-  recorder.answered(index, answer);
-  return answer;
-}
-
 }  // namespace plumbline::harness

@@ -48,9 +48,6 @@ class ClientProcess {
 
   // Returns the call with its answer.
   checker::Operation ask(Yield& yield, const checker::Operation& call);
-  // The same, and records the operation.
-  checker::Operation call(Yield& yield, checker::Function function, const std::string& key,
-                          checker::Value::List arguments);
   void signal(int number);
 
  private:

@@ -7,6 +7,7 @@
 #include <sstream>
 #include <vector>
 
+#include "nodes/base/lower_case.h"
 #include "reports/text.h"
 #include "sim/linux/debug/frames/printed.h"
 #include "sim/linux/protocol/lines.h"
@@ -61,8 +62,7 @@ std::vector<std::string_view> last_worded_lines(std::string_view log) {
 }
 
 bool mentions_failure(std::string_view line) {
-  std::string lower(line);
-  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string lower = lower_case(line);
   return std::ranges::any_of(
       std::initializer_list<const char*>{"error", "fail", "fatal", "panic", "exception"},
       [&](const char* word) { return lower.find(word) != lower.npos; });

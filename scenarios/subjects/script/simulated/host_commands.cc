@@ -1,7 +1,5 @@
 #include "scenarios/subjects/script/simulated/host_commands.h"
 
-#include <sys/wait.h>
-
 #include <csignal>
 #include <sstream>
 #include <utility>
@@ -33,7 +31,7 @@ class HostCommand final : public harness::Command {
   std::optional<harness::ProcessEnd> ended() override {
     if (!process_) return harness::ProcessEnd{.code = 126};
     const std::optional<int> status = process_->status();
-    return status ? std::optional(end_of_status(*status)) : std::nullopt;
+    return status ? std::optional(harness::ProcessEnd::of_status(*status)) : std::nullopt;
   }
 
   void send(const std::string& line) override { process_->send(line); }
@@ -68,11 +66,6 @@ class HostCommand final : public harness::Command {
 };
 
 }  // namespace
-
-harness::ProcessEnd end_of_status(int status) {
-  if (WIFEXITED(status)) return {.code = WEXITSTATUS(status)};
-  return {.by_signal = true, .code = WTERMSIG(status)};
-}
 
 hosts::Launch launch_of(NodeId host, const harness::ChildOptions& options) {
   hosts::Launch launch{.command = options.arguments,

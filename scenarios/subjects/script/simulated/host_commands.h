@@ -16,8 +16,6 @@ namespace plumbline::servers {
 // The node for the commands that run beside the clients.
 inline constexpr NodeId kScriptNode{998};
 
-// `status` is that of waitpid.
-harness::ProcessEnd end_of_status(int status);
 // Without callbacks.
 hosts::Launch launch_of(NodeId host, const harness::ChildOptions& options);
 

@@ -14,11 +14,6 @@
 
 namespace plumbline::servers {
 
-// Otherwise the clients are those of the store that the scenario names.
-inline bool has_script_clients(const scenarios::Scenario& scenario) {
-  return scenario.system == scenarios::kScriptSubject.system;
-}
-
 // What all seeds of a server share.
 struct PreparedServer {
   harness::ServerFile file;

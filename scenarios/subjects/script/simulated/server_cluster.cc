@@ -171,7 +171,7 @@ void ServerCluster::launch_if_due(NodeId node) {
   told.on_end = [this, node] { server_ended(node); };
   told.on_crash = [&state](const frames::Stack& stack) { state.crash = {stack}; };
   told.on_crash_of_child = [this, node](int status, const frames::Stacks& stacks) {
-    run_->note_crash_of_child(node, end_of_status(status), log_of(node),
+    run_->note_crash_of_child(node, harness::ProcessEnd::of_status(status), log_of(node),
                               programs::stacks_of_end(stacks, log_of_start(node)));
     if (run_->failure()) simulation().abort_run(run_->failure()->property);
   };

@@ -159,7 +159,7 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   };
 
   const harness::ServerFile& file() const { return server_->file; }
-  bool has_script_clients() const { return servers::has_script_clients(scenario()); }
+  bool has_script_clients() const { return scenarios::has_script_clients(scenario()); }
   bool has_test_commands() const;
   // For what only the simulator meets, such as a call without a model. Ends the run after this
   // event. Only the first failure counts.

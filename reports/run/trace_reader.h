@@ -21,6 +21,8 @@ struct TraceRecord {
   std::uint32_t node = 0;  // 0 is the world itself.
   std::uint32_t incarnation = 0;
   std::array<std::uint64_t, 4> numbers{};  // a, b, c, d
+
+  bool operator==(const TraceRecord&) const = default;
 };
 
 struct TraceKind {

@@ -1,2 +1,2 @@
 plumbline_room(scenarios_campaign DEPS plumbline_reports scenarios_failures scenarios_run
-  scenarios_swarm sim_stack)
+  scenarios_swarm sim_descriptors sim_stack)

@@ -17,46 +17,17 @@
 #endif
 
 namespace plumbline::scenarios {
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Hunt, plant, suite, start, seeds, found, verdict,
+                                                property, seed, virtual_ms, cpu_us, planted_runs,
+                                                build, suite_hash)
+
 namespace {
 
 using Json = nlohmann::json;
 
 // First seeds of the repetitions lie so far apart that no two hunts of one plant share a seed.
 constexpr std::uint64_t kStartsApart = 1'000'000;
-
-Json to_json(const Hunt& hunt) {
-  return {{"plant", hunt.plant},
-          {"suite", hunt.suite},
-          {"start", hunt.start},
-          {"seeds", hunt.seeds},
-          {"found", hunt.found},
-          {"verdict", hunt.verdict},
-          {"property", hunt.property},
-          {"seed", hunt.seed},
-          {"virtual_ms", hunt.virtual_ms},
-          {"cpu_us", hunt.cpu_us},
-          {"planted_runs", hunt.planted_runs},
-          {"build", hunt.build},
-          {"suite_hash", hunt.suite_hash}};
-}
-
-Hunt from_json(const Json& json) {
-  Hunt hunt;
-  hunt.plant = json.value("plant", "");
-  hunt.suite = json.value("suite", "");
-  hunt.start = json.value("start", std::uint64_t{0});
-  hunt.seeds = json.value("seeds", std::uint64_t{0});
-  hunt.found = json.value("found", false);
-  hunt.verdict = json.value("verdict", "");
-  hunt.property = json.value("property", "");
-  hunt.seed = json.value("seed", "");
-  hunt.virtual_ms = json.value("virtual_ms", std::uint64_t{0});
-  hunt.cpu_us = json.value("cpu_us", std::uint64_t{0});
-  hunt.planted_runs = json.value("planted_runs", std::uint64_t{0});
-  hunt.build = json.value("build", "");
-  hunt.suite_hash = json.value("suite_hash", "");
-  return hunt;
-}
 
 std::string hunted_seed(const SeedJob& job) {
   std::string line = run_seed(job);
@@ -77,12 +48,8 @@ Json line_of(const SeedJob& job, const JobEnd& end) {
 bool fails_without_plant(SeedJob job, const HuntOptions& options) {
   job.plant.clear();
   job.out = (std::filesystem::path(options.out) / "clean").string();
-  std::optional next(std::pair(std::uint64_t{0}, ForkPool::Job([&] { return run_seed(job); })));
-  Json line;
-  ForkPool(options.pool)
-      .run([&] { return std::exchange(next, std::nullopt); },
-           [&](std::uint64_t, const JobEnd& end) { line = line_of(job, end); },
-           [] { return false; }, [] {});
+  const JobEnd end = ForkPool(options.pool).run_all({[&] { return run_seed(job); }}).front();
+  const Json line = line_of(job, end);
   return line.is_object() && is_find(line.value("verdict", ""));
 }
 
@@ -116,13 +83,13 @@ void PlantHunt::load() {
   std::string line;
   while (std::getline(file, line)) {
     const Json json = parse_json_text<Json>(line);
-    if (json.is_object()) hunts_.push_back(from_json(json));
+    if (json.is_object()) hunts_.push_back(json.get<Hunt>());
   }
 }
 
 Status PlantHunt::append(const Hunt& hunt) const {
   std::ofstream file(std::filesystem::path(options_.out) / "plants.jsonl", std::ios::app);
-  file << dump_json(to_json(hunt)) << std::endl;
+  file << dump_json(Json(hunt)) << std::endl;
   if (!file) return Error{Errc::kIo, "cannot write " + options_.out + "/plants.jsonl"};
   return {};
 }
@@ -262,7 +229,7 @@ std::string hunt_table(const std::vector<PlantInfo>& plants, const PlantHunt& hu
 std::string hunts_json(const std::vector<PlantInfo>& plants, const PlantHunt& hunt) {
   Json hunts = Json::array();
   for (const PlantInfo& plant : plants) {
-    for (const Hunt& one : hunt.hunts_of(plant)) hunts.push_back(to_json(one));
+    for (const Hunt& one : hunt.hunts_of(plant)) hunts.push_back(one);
   }
   return dump_json(Json({{"hunts", hunts}})) + "\n";
 }

@@ -22,6 +22,7 @@
 #include "scenarios/campaign/crashes/diagnosis.h"
 #include "scenarios/campaign/seed_job.h"
 #include "scenarios/spec/run_file.h"
+#include "sim/linux/descriptors/exec_words.h"
 #include "sim/trace/trace_format.h"
 #include "sim/vitals.h"
 
@@ -66,13 +67,10 @@ struct Output {
 
 bool is_job_interrupted() { return sim::vitals != nullptr && sim::vitals->is_interrupted; }
 
-Output run_program(std::vector<std::string> arguments, std::vector<std::string> environment) {
-  std::vector<char*> argv;
-  for (std::string& argument : arguments) argv.push_back(argument.data());
-  argv.push_back(nullptr);
-  std::vector<char*> envp;
-  for (std::string& variable : environment) envp.push_back(variable.data());
-  envp.push_back(nullptr);
+Output run_program(const std::vector<std::string>& arguments,
+                   const std::vector<std::string>& environment) {
+  const std::vector<char*> argv = descriptors::pointers_to(arguments);
+  const std::vector<char*> envp = descriptors::pointers_to(environment);
   int pipe_fds[2];
   Output output;
   if (::pipe2(pipe_fds, O_CLOEXEC) != 0) return output;

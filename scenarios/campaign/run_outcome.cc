@@ -31,24 +31,6 @@ std::string answer_with(const RunOutcome& outcome) {
                                          {"event_limit_ns", outcome.event_limit.ns}}));
 }
 
-std::string answer_with(const RunResult& result, const SimCluster& cluster) {
-  const TrueTime at = result.at == TrueTime{} ? result.ended : std::min(result.at, result.ended);
-  RunOutcome outcome{name_of(result.verdict), result.property, hex16(result.trace_hash),
-                     at - TrueTime{}, result.events};
-  outcome.kind = kind_of_failure(result);
-  outcome.former_kind = former_kind_of_failure(result);
-  outcome.logs = result.logs;
-  outcome.passes_otherwise = result.passes_otherwise;
-  for (const ClientSlot& slot : cluster.clients())
-    outcome.operations_max =
-        std::max(outcome.operations_max, static_cast<std::int64_t>(slot.next_operation));
-  for (const FaultPeriod& period : result.fault_periods) {
-    if (!period.met.empty())
-      outcome.meetings[period.fault.id] = {period.started - TrueTime{}, period.met, period.picks};
-  }
-  return answer_with(outcome);
-}
-
 std::map<std::uint32_t, RunOutcome::Meeting> meetings_in(const nlohmann::json& answer) {
   std::map<std::uint32_t, RunOutcome::Meeting> meetings;
   for (const auto& met : answer.value("meetings", nlohmann::json::array())) {
@@ -75,13 +57,27 @@ bool RunOutcome::fails_like(const RunOutcome& other) const {
          (!has_causes || kind == other.kind);
 }
 
-std::string answer_with_outcome(SimRun& run) {
-  run.run();
-  return answer_with(run.judge(), run.cluster());
+std::string answer_with_result(const RunResult& result, const SimCluster& cluster) {
+  const TrueTime at = result.at == TrueTime{} ? result.ended : std::min(result.at, result.ended);
+  RunOutcome outcome{name_of(result.verdict), result.property, hex16(result.trace_hash),
+                     at - TrueTime{}, result.events};
+  outcome.kind = kind_of_failure(result);
+  outcome.former_kind = former_kind_of_failure(result);
+  outcome.logs = result.logs;
+  outcome.passes_otherwise = result.passes_otherwise;
+  for (const ClientSlot& slot : cluster.clients())
+    outcome.operations_max =
+        std::max(outcome.operations_max, static_cast<std::int64_t>(slot.next_operation));
+  for (const FaultPeriod& period : result.fault_periods) {
+    if (!period.met.empty())
+      outcome.meetings[period.fault.id] = {period.started - TrueTime{}, period.met, period.picks};
+  }
+  return answer_with(outcome);
 }
 
-std::string answer_with_result(const RunResult& result, const SimCluster& cluster) {
-  return answer_with(result, cluster);
+std::string answer_with_outcome(SimRun& run) {
+  run.run();
+  return answer_with_result(run.judge(), run.cluster());
 }
 
 std::string answer_as_variant(SimRun& run, const RunOutcome& failure) {
@@ -155,7 +151,7 @@ Result<RunOutcome> record_run(const Recording& recording) {
     const RunResult result = run->judge();
     const Status written =
         write_run_directory(recording.directory, recording.file, result, run->cluster());
-    return written ? answer_with(result, run->cluster()) : written.error().detail;
+    return written ? answer_with_result(result, run->cluster()) : written.error().detail;
   };
   const JobEnd end = ForkPool({}).run_all({job}).front();
   if (!end.has_answer()) {

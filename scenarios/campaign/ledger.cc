@@ -293,12 +293,6 @@ Result<LedgerMemory> recall_ledger(const std::string& path, const std::string& k
   return memory;
 }
 
-Result<std::vector<TrackedFailure>> read_ledger(const std::string& path, const std::string& key) {
-  Result<LedgerMemory> memory = recall_ledger(path, key, "9999-12-31");
-  if (!memory) return memory.error();
-  return std::move(memory->failures);
-}
-
 Status write_ledger(const std::string& path, const std::string& key,
                     const reports::SuiteSummary& summary) {
   const Result<Json> done = in_transaction(path, [&](LedgerFile& file) {

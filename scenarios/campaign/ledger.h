@@ -23,9 +23,6 @@ struct LedgerMemory {
 // database, and otherwise kInvalid.
 Result<LedgerMemory> recall_ledger(const std::string& path, const std::string& key,
                                    const std::string& time);
-// Only the failures. For a new key, they are those after the last campaign.
-Result<std::vector<reports::TrackedFailure>> read_ledger(const std::string& path,
-                                                         const std::string& key);
 
 // Adds the campaign with all of SuiteSummary::tracked, or nothing. It updates one with the same
 // key, so a campaign that is continued counts once. Errors as above.

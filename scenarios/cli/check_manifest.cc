@@ -132,10 +132,7 @@ Exit exit_of(checker::Verdict verdict) {
 
 Exit check_manifest(const std::string& path, std::uint64_t step_budget) {
   const auto rows = read_typed_manifest(path);
-  if (!rows) {
-    complain(rows.problem().text());
-    return Exit::kUsage;
-  }
+  if (!rows) return fail_with(Exit::kUsage, rows.problem().text());
   const std::filesystem::path folder = std::filesystem::path(path).parent_path();
   std::size_t width = 4;
   for (const auto& row : rows.value()) width = std::max(width, row.file.size());

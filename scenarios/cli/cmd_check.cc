@@ -3,7 +3,6 @@
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <fstream>
 #include <iostream>
 #include <new>
 #include <optional>
@@ -22,6 +21,7 @@
 #include "scenarios/cli/edn_export.h"
 #include "scenarios/cli/shared_options.h"
 #include "scenarios/cli/terminal.h"
+#include "sim/linux/inputs/whole_file.h"
 
 namespace plumbline::cli {
 namespace {
@@ -102,18 +102,12 @@ std::string command_of(const CheckArguments& arguments, const std::string& path,
   return reports::check_command(arguments.program, path, words);
 }
 
-// Of the file that holds the page; nothing if it was written.
-std::optional<std::string> write_page(const CheckArguments& arguments, const std::string& path,
-                                      const checker::CheckResult& result,
-                                      const checker::History& history,
-                                      const std::vector<std::string>& hints) {
-  std::ofstream out(arguments.html, std::ios::binary);
+bool write_page(const CheckArguments& arguments, const std::string& path,
+                const checker::CheckResult& result, const checker::History& history,
+                const std::vector<std::string>& hints) {
   const reports::CheckPageOptions page{command_of(arguments, path, result), arguments.program,
                                        hints};
-  out << reports::check_page(result, history, path, page);
-  out.close();
-  if (out) return std::nullopt;
-  return arguments.html + ": cannot be written";
+  return inputs::write_file(arguments.html, reports::check_page(result, history, path, page));
 }
 
 void print(const CheckArguments& arguments, const std::string& path,
@@ -147,14 +141,9 @@ void limit_memory(std::uint64_t bytes) {
 
 Exit check_one(const CheckArguments& arguments, const std::string& path) {
   const auto history = load(arguments, path);
-  if (!history) {
-    complain(history.problem().text());
-    return Exit::kUsage;
-  }
-  if (const auto used = checker::check_params(history.value(), arguments.options); !used) {
-    complain(path + ": " + used.problem().text());
-    return Exit::kUsage;
-  }
+  if (!history) return fail_with(Exit::kUsage, history.problem().text());
+  if (const auto used = checker::check_params(history.value(), arguments.options); !used)
+    return fail_with(Exit::kUsage, path + ": " + used.problem().text());
   // The export comes first, because the check may take long or run out of memory.
   const Exit exported =
       arguments.edn.empty() ? Exit::kPassed : export_edn(history.value(), path, arguments.edn);
@@ -166,13 +155,9 @@ Exit check_one(const CheckArguments& arguments, const std::string& path) {
   const std::vector<std::string> hints = hints_for(arguments, result, history.value());
   print(arguments, path, result, history.value(), hints);
   const Exit exit = worst(exit_of(result.verdict), exported);
-  if (!arguments.html.empty()) {
-    if (const auto problem = write_page(arguments, path, result, history.value(), hints)) {
-      complain(*problem);
-      return worst(exit, Exit::kInfrastructure);
-    }
-  }
-  return exit;
+  if (arguments.html.empty() || write_page(arguments, path, result, history.value(), hints))
+    return exit;
+  return fail_with(worst(exit, Exit::kInfrastructure), arguments.html + ": cannot be written");
 }
 
 std::optional<std::string> fault_of(CheckArguments& arguments) {
@@ -202,10 +187,7 @@ std::optional<std::string> fault_of(CheckArguments& arguments) {
 }
 
 Exit run(CheckArguments& arguments) {
-  if (const auto fault = fault_of(arguments)) {
-    complain(*fault);
-    return Exit::kUsage;
-  }
+  if (const auto fault = fault_of(arguments)) return fail_with(Exit::kUsage, *fault);
   limit_memory(arguments.memory);
   Exit exit = Exit::kPassed;
   if (!arguments.manifest.empty()) {
@@ -248,16 +230,14 @@ void add_options(CLI::App& command, CheckArguments& arguments) {
   command
       .add_option("--memory", arguments.memory, "stop when this much memory is used, such as 8G")
       ->transform(CLI::AsSizeValue(false));
-  command.add_option("--format", arguments.format, "text or json")
-      ->check(CLI::IsMember({"text", "json"}));
+  add_format_option(command, arguments.format);
   command.add_option("--html", arguments.html, "write a report on the history to this file");
   command.add_option("--export-edn", arguments.edn,
                      "also write the history to this file in Jepsen's EDN, for Elle or Knossos");
   command.add_option(
       "--manifest", arguments.manifest,
       "check the histories that this table lists, and compare the verdicts with the expected ones");
-  command.add_option("--progress", arguments.terminal.progress, "auto, bar, plain or none")
-      ->check(CLI::IsMember({"auto", "bar", "plain", "none"}));
+  add_progress_option(command, arguments.terminal.progress);
 }
 
 }  // namespace

@@ -120,11 +120,11 @@ Exit explain(const Program& program, const std::string& topic, bool is_json) {
   if (found.empty()) {
     const std::string nearest = dictionary.nearest(topic);
     const bool has_advice = text.problem().reason.find("did you mean") != std::string::npos;
-    complain((has_advice || nearest.empty()
-                  ? text.problem().reason
-                  : "unknown topic \"" + topic + "\"; did you mean \"" + nearest + "\"?") +
-             "; " + program.systems.program() + " explain lists all topics");
-    return Exit::kUsage;
+    return fail_with(Exit::kUsage,
+                     (has_advice || nearest.empty()
+                          ? text.problem().reason
+                          : "unknown topic \"" + topic + "\"; did you mean \"" + nearest + "\"?") +
+                         "; " + program.systems.program() + " explain lists all topics");
   }
   if (is_json) print_json(entry_json(*found.front()));
   for (std::size_t i = 0; !is_json && i < found.size(); ++i) {

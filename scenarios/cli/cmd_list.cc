@@ -91,10 +91,7 @@ Result<std::vector<CatalogTable>> choose_tables(const Program& program, const Ro
 
 Exit run_list(const Program& program, const Row& words, const std::string& format) {
   const auto tables = choose_tables(program, words);
-  if (!tables) {
-    complain(tables.error().detail);
-    return Exit::kUsage;
-  }
+  if (!tables) return fail_with(Exit::kUsage, tables.error().detail);
   if (format == "json") {
     print_json(catalog_json(*tables));
   } else if (format == "schema") {

@@ -90,25 +90,17 @@ Status merge_folders(const MergeArguments& arguments, std::vector<std::string>& 
 
 Exit run_merge(const Program& program, const MergeArguments& arguments) {
   Result<ReportContext> context = prepare_reports(program, arguments.report);
-  if (!context) {
-    complain(context.error().detail);
-    return Exit::kUsage;
-  }
+  if (!context) return fail_with(Exit::kUsage, context.error().detail);
   std::vector<std::string> missing;
   for (const std::string& folder : arguments.folders) {
     std::error_code error;
     if (fs::exists(fs::path(folder) / "results.jsonl", error)) continue;
     missing.push_back(folder + " has no results.jsonl; name the output directory of a shard");
   }
-  if (missing.size() == arguments.folders.size()) {
-    complain(missing.front());
-    return Exit::kUsage;
-  }
+  if (missing.size() == arguments.folders.size()) return fail_with(Exit::kUsage, missing.front());
   std::vector<std::string> damages;
-  if (const Status merged = merge_folders(arguments, damages); !merged) {
-    complain(merged.error().detail);
-    return Exit::kInfrastructure;
-  }
+  if (const Status merged = merge_folders(arguments, damages); !merged)
+    return fail_with(Exit::kInfrastructure, merged.error().detail);
   for (const std::string& text : missing)
     context->gaps.push_back({reports::Gap::Kind::kMissingShard, text});
   for (const std::string& text : damages)

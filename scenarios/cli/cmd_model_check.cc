@@ -284,10 +284,7 @@ Exit walk_all(const model::Core& core, const std::vector<std::string>& scopes,
               const ModelArguments& arguments) {
   std::error_code error;
   if (!arguments.out.empty()) fs::create_directories(arguments.out, error);
-  if (error) {
-    complain(arguments.out + ": " + error.message());
-    return Exit::kInfrastructure;
-  }
+  if (error) return fail_with(Exit::kInfrastructure, arguments.out + ": " + error.message());
   if (arguments.format == "text") tell_heading();
   Exit exit = Exit::kPassed;
   for (const std::string& scope : scopes) {
@@ -299,20 +296,15 @@ Exit walk_all(const model::Core& core, const std::vector<std::string>& scopes,
 
 Exit replay(const ModelArguments& arguments) {
   const Result<model::ModelRun> run = model::load_run(arguments.replay);
-  if (!run) {
-    complain(run.error().detail);
-    return Exit::kUsage;
-  }
+  if (!run) return fail_with(Exit::kUsage, run.error().detail);
   const model::Core* core = model::find_core(run->core);
   if (core == nullptr || !core->parse(run->scope)) {
-    complain(arguments.replay + ": unknown core \"" + run->core + "\" or scope \"" + run->scope +
-             "\"; see plumbline model-check --list");
-    return Exit::kUsage;
+    return fail_with(Exit::kUsage, arguments.replay + ": unknown core \"" + run->core +
+                                       "\" or scope \"" + run->scope +
+                                       "\"; see plumbline model-check --list");
   }
-  if (const Status plant = switch_plant_on(run->plant); !plant) {
-    complain(plant.error().detail);
-    return Exit::kUsage;
-  }
+  if (const Status plant = switch_plant_on(run->plant); !plant)
+    return fail_with(Exit::kUsage, plant.error().detail);
   std::optional<model::Finding> finding;
   if (!tell_story(*core, *run, finding)) return Exit::kUsage;
   if (!finding) {
@@ -366,10 +358,8 @@ Exit run_model_check(const ModelArguments& arguments) {
   const model::Core* core = chosen_core(arguments.core);
   if (core == nullptr) return Exit::kUsage;
   const auto scopes = chosen_scopes(*core, arguments);
-  if (!scopes) {
-    complain(scopes.error().detail + "; see plumbline model-check --list");
-    return Exit::kUsage;
-  }
+  if (!scopes)
+    return fail_with(Exit::kUsage, scopes.error().detail + "; see plumbline model-check --list");
   if (arguments.plants) {
     return hunt_in_model({.core = *core,
                           .scopes = *scopes,
@@ -377,10 +367,8 @@ Exit run_model_check(const ModelArguments& arguments) {
                           .out = arguments.out,
                           .memory = arguments.memory});
   }
-  if (const Status plant = switch_plant_on(arguments.plant); !plant) {
-    complain(plant.error().detail);
-    return Exit::kUsage;
-  }
+  if (const Status plant = switch_plant_on(arguments.plant); !plant)
+    return fail_with(Exit::kUsage, plant.error().detail);
   return walk_all(*core, *scopes, arguments);
 }
 
@@ -416,10 +404,8 @@ void add_model_check(CLI::App& app, Program& program) {
       ->add_flag("--plants", arguments->plants,
                  "look for each injected bug with one thread, and print the scope that finds it")
       ->excludes("--jobs");
-  command->add_option("--format", arguments->format, "text or json")
-      ->check(CLI::IsMember({"text", "json"}));
-  command->add_option("--progress", arguments->terminal.progress, "auto, bar, plain or none")
-      ->check(CLI::IsMember({"auto", "bar", "plain", "none"}));
+  add_format_option(*command, arguments->format);
+  add_progress_option(*command, arguments->terminal.progress);
   command->callback([arguments, &program] {
     if (arguments->core.empty() && !arguments->list && arguments->replay.empty()) {
       arguments->core = "raft";

@@ -112,13 +112,11 @@ Exit run_new(const NewOptions& options) {
   const bool is_free = !fs::exists(folder, error) ||
                        (fs::is_directory(folder, error) && fs::is_empty(folder, error));
   if (folder.empty() || !is_free) {
-    complain(reports::shell_word(folder) + " is not an empty folder; name a new one");
-    return Exit::kUsage;
+    return fail_with(Exit::kUsage,
+                     reports::shell_word(folder) + " is not an empty folder; name a new one");
   }
-  if (const Status written = write_project(folder, sources, chosen, archive); !written) {
-    complain(written.error().detail);
-    return Exit::kInfrastructure;
-  }
+  if (const Status written = write_project(folder, sources, chosen, archive); !written)
+    return fail_with(Exit::kInfrastructure, written.error().detail);
   if (format == "json") {
     std::vector<std::string> files;
     for (const auto& [source, name] : sources) files.emplace_back(name);

@@ -76,27 +76,21 @@ Status load_suites(const Program& program, const std::vector<std::string>& given
 }
 
 Exit run_plants(const Program& program, const PlantsArguments& arguments) {
-  if (const Status plants = require_plants(); !plants) {
-    complain(plants.error().detail);
-    return Exit::kUsage;
-  }
+  if (const Status plants = require_plants(); !plants)
+    return fail_with(Exit::kUsage, plants.error().detail);
   std::vector<scenarios::PlantInfo> plants = scenarios::woven_plants();
   std::vector<std::string> names;
   for (const scenarios::PlantInfo& plant : plants) names.push_back(plant.id);
   for (const std::string& id : arguments.only) {
     if (id == "clean" || std::find(names.begin(), names.end(), id) != names.end()) continue;
     const std::string nearest = nearest_name(id, names);
-    complain("unknown injected bug " + id +
-             (nearest.empty() ? "" : "; did you mean " + nearest + "?"));
-    return Exit::kUsage;
+    return fail_with(Exit::kUsage, "unknown injected bug " + id +
+                                       (nearest.empty() ? "" : "; did you mean " + nearest + "?"));
   }
   catch_interrupts();
   const Result<Teeth> teeth =
       arguments.scenarios.empty() ? test_teeth(program, arguments.only, arguments.jobs) : Teeth{};
-  if (!teeth) {
-    complain(teeth.error().detail);
-    return Exit::kUsage;
-  }
+  if (!teeth) return fail_with(Exit::kUsage, teeth.error().detail);
   const Exit of_teeth = teeth->are_all_sharp() ? Exit::kPassed : Exit::kViolation;
   const bool is_json = arguments.format == "json";
   if (arguments.only_regressions) {
@@ -107,10 +101,8 @@ Exit run_plants(const Program& program, const PlantsArguments& arguments) {
   plants = hunted(arguments.scenarios, std::move(plants));
   scenarios::HuntOptions options;
   options.plants = plants;
-  if (const Status loaded = load_suites(program, arguments.scenarios, options); !loaded) {
-    complain(loaded.error().detail);
-    return Exit::kUsage;
-  }
+  if (const Status loaded = load_suites(program, arguments.scenarios, options); !loaded)
+    return fail_with(Exit::kUsage, loaded.error().detail);
   options.out = arguments.out;
   options.only = ids_to_hunt(arguments.only, plants);
   options.seeds_max = arguments.seeds;
@@ -124,10 +116,7 @@ Exit run_plants(const Program& program, const PlantsArguments& arguments) {
                static_cast<unsigned long long>(one.start), one.found ? "found" : "not found",
                static_cast<unsigned long long>(one.seeds), one.property.c_str(), one.seed.c_str());
   });
-  if (!ran) {
-    complain(ran.error().message());
-    return Exit::kInfrastructure;
-  }
+  if (!ran) return fail_with(Exit::kInfrastructure, ran.error().message());
   if (is_json) {
     reports::Json json = reports::parsed(scenarios::hunts_json(plants, hunt));
     json["regressions"] = teeth->json();
@@ -147,6 +136,7 @@ void add_plants(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<PlantsArguments>();
   CLI::App* command =
       app.add_subcommand("plants", "Count the seeds until each injected bug is found");
+  command->group("");
   command->add_option(
       "SCENARIO", arguments->scenarios,
       "scenario files, or folders of them (default: the suite that each bug names)");

@@ -267,10 +267,8 @@ Exit RealJob::run(const FaultDemands& demands, std::string& results) {
                static_cast<long long>(seconds));
     std::fflush(stdout);
   }
-  if (const Status cleared = clear_directory(); !cleared) {
-    complain(cleared.error().detail);
-    return Exit::kInfrastructure;
-  }
+  if (const Status cleared = clear_directory(); !cleared)
+    return fail_with(Exit::kInfrastructure, cleared.error().detail);
   const bool plain = progress_style(arguments_.terminal) == reports::ProgressStyle::kPlain;
   const bool silent = progress_style(arguments_.terminal) == reports::ProgressStyle::kNone;
   harness::RealRun run(scenario, cluster_options());
@@ -293,10 +291,8 @@ Exit RealJob::run(const FaultDemands& demands, std::string& results) {
   RunResult result = run.judge();
   apply_demands(demands, result);
   if (has_result(result)) results += scenarios::to_json(line_of(result)) + "\n";
-  if (const Status saved = save(result); !saved) {
-    complain(saved.error().message());
-    return Exit::kInfrastructure;
-  }
+  if (const Status saved = save(result); !saved)
+    return fail_with(Exit::kInfrastructure, saved.error().message());
   print(result, run);
   if (arguments_.keep_running && !scenarios::kind_of_failure(result).empty() && !interrupted()) {
     std::fflush(stdout);
@@ -377,21 +373,17 @@ Result<RealRequests> requests_of(const Program& program, const RealArguments& ar
   return requests;
 }
 
-Exit refuse_real(const std::string& reason) {
-  complain(reason);
-  return Exit::kUsage;
-}
-
 // Appends the lines of results.jsonl to `results`.
 Exit run_real_seed(const Program& program, const RealArguments& arguments, std::uint64_t seed,
                    std::string& results) {
   const auto requests = requests_of(program, arguments, seed);
-  if (!requests) return refuse_real(requests.error().detail);
+  if (!requests) return fail_with(Exit::kUsage, requests.error().detail);
   const auto targets = targets_of(arguments);
-  if (!targets) return refuse_real(targets.error().detail);
+  if (!targets) return fail_with(Exit::kUsage, targets.error().detail);
   if (!targets->empty() && !arguments.setup.server_file &&
       (requests->size() > 1 || !arguments.seeds.empty()))
-    return refuse_real(
+    return fail_with(
+        Exit::kUsage,
         "--target takes one scenario and one seed, because each expects an empty store");
   Exit exit = Exit::kPassed;
   for (const auto& [request, demands] : *requests) {
@@ -407,12 +399,12 @@ Exit run_real(const Program& own, RealArguments arguments) {
     arguments.simulated = arguments.setup.adopt_simulated_run(arguments.scenarios.front());
   arguments.setup.has_targets = !arguments.target.empty();
   const Result<scenarios::Systems> systems = arguments.setup.open(own.systems);
-  if (!systems) return refuse_real(systems.error().detail);
+  if (!systems) return fail_with(Exit::kUsage, systems.error().detail);
   if (const auto& file = arguments.setup.server_file)
     arguments.server_run.complete(*file, arguments.target.size());
   const Program program{*systems, arguments.setup.server_file ? "" : own.suites, own.exit, {}};
   const Result<scenarios::SeedRange> seeds = seeds_of(arguments);
-  if (!seeds) return refuse_real(seeds.error().detail);
+  if (!seeds) return fail_with(Exit::kUsage, seeds.error().detail);
   catch_interrupts();
   Exit exit = Exit::kPassed;
   std::string results;
@@ -495,8 +487,7 @@ void add_real(CLI::App& app, Program& program) {
   command->add_flag("--no-faults", arguments->no_faults, "leave out the faults of the scenarios");
   command->add_flag("--skip-impossible-faults", arguments->skip_impossible,
                     "leave out the faults that processes cannot have, such as disk-slow");
-  command->add_option("--format", arguments->format, "text or json")
-      ->check(CLI::IsMember({"text", "json"}));
+  add_format_option(*command, arguments->format);
   command->add_flag("--keep-data", arguments->keep_data, "keep the data directories of the nodes");
   if (program.systems.first().program) {
     command
@@ -505,8 +496,7 @@ void add_real(CLI::App& app, Program& program) {
         ->needs("--server")
         ->excludes("--keep-data", "--target");
   }
-  command->add_option("--progress", arguments->terminal.progress, "auto, bar, plain or none")
-      ->check(CLI::IsMember({"auto", "bar", "plain", "none"}));
+  add_progress_option(*command, arguments->terminal.progress);
   command->callback([arguments, &program] { program.exit = run_real(program, *arguments); });
 }
 

@@ -83,10 +83,7 @@ void print_events(const std::vector<std::string>& lines) {
   for (const std::string& line : lines) print_text("  %s\n", line.c_str());
 }
 
-Exit refuse_replay(const Error& error) {
-  complain(error.detail);
-  return Exit::kUsage;
-}
+Exit refuse_replay(const Error& error) { return fail_with(Exit::kUsage, error.detail); }
 
 TrueTime failure_time(const scenarios::RunResult& result) {
   return result.at == TrueTime{} ? result.ended : result.at;
@@ -246,9 +243,10 @@ Exit report_replay(const ReplayArguments& arguments, const scenarios::RunFile& f
   const ReplayComparison comparison =
       compare_replay(arguments.run, file, replayed.result, replayed.line);
   if (!comparison.missing_program.empty()) {
-    complain("cannot replay the run: the program " + reports::plain(comparison.missing_program) +
-             " is missing, or cannot start; install it with its libraries, and put it on the PATH");
-    return Exit::kUsage;
+    return fail_with(
+        Exit::kUsage,
+        "cannot replay the run: the program " + reports::plain(comparison.missing_program) +
+            " is missing, or cannot start; install it with its libraries, and put it on the PATH");
   }
   const auto print = arguments.format == "json" ? print_replay_json : print_replay;
   print(arguments, file, replayed, comparison);
@@ -330,10 +328,8 @@ Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
 Exit report_death(const ReplayArguments& arguments, const scenarios::Recording& recording,
                   const scenarios::JobEnd& end) {
   const scenarios::Diagnosis found = scenarios::diagnose(end);
-  if (end.is_fault_of_machine()) {
-    complain("the run " + found.sentence);
-    return Exit::kInfrastructure;
-  }
+  if (end.is_fault_of_machine())
+    return fail_with(Exit::kInfrastructure, "the run " + found.sentence);
   const Result<std::string> line = recording.add_death(end);
   if (!line) complain(line.error().detail);
   Replayed replayed{.result = {.verdict = found.verdict,
@@ -351,6 +347,8 @@ Exit report_death(const ReplayArguments& arguments, const scenarios::Recording& 
 }
 
 Exit run_replay(const Program& program, ReplayArguments& arguments) {
+  if (arguments.run.empty() == arguments.seed.empty())
+    return fail_with(Exit::kUsage, "replay needs either RUN or --seed");
   const Result<scenarios::RunFile> file = choose_run(program, arguments);
   if (!file) return refuse_replay(file.error());
   const Result<RunPoint> until = parse_run_point("--until", arguments.until);
@@ -403,14 +401,7 @@ void add_replay(CLI::App& app, Program& program) {
   command->add_flag("--no-fork", arguments->no_fork,
                     "run in this process, as under a debugger; a crash then gets no report");
   add_format_option(*command, arguments->format);
-  command->callback([arguments, &program] {
-    if (arguments->run.empty() == arguments->seed.empty()) {
-      complain("replay needs either RUN or --seed");
-      program.exit = Exit::kUsage;
-      return;
-    }
-    program.exit = run_replay(program, *arguments);
-  });
+  command->callback([arguments, &program] { program.exit = run_replay(program, *arguments); });
 }
 
 }  // namespace plumbline::cli

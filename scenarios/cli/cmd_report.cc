@@ -14,14 +14,11 @@ namespace fs = std::filesystem;
 Exit run_report(const Program& program, const std::string& out, const ReportArguments& arguments) {
   std::error_code error;
   if (!fs::is_regular_file(fs::path(out) / "results.jsonl", error)) {
-    complain(out + " has no results.jsonl; name the output directory of a campaign");
-    return Exit::kUsage;
+    return fail_with(Exit::kUsage,
+                     out + " has no results.jsonl; name the output directory of a campaign");
   }
   const Result<ReportContext> context = prepare_reports(program, arguments);
-  if (!context) {
-    complain(context.error().detail);
-    return Exit::kUsage;
-  }
+  if (!context) return fail_with(Exit::kUsage, context.error().detail);
   // Also the pages that a campaign leaves out because they are too many.
   for (const fs::directory_entry& run : fs::directory_iterator(fs::path(out) / "runs", error)) {
     write_all_run_pages(run.path());

@@ -95,10 +95,7 @@ void print_retest_json(const std::string& identity, const reports::Retest& found
 // read has no answer either.
 Exit run_retest(const Program& program, RetestArguments arguments) {
   const Result<scenarios::RunFile> file = load_failure(program, arguments);
-  if (!file) {
-    complain(file.error().detail);
-    return Exit::kNoAnswer;
-  }
+  if (!file) return fail_with(Exit::kNoAnswer, file.error().detail);
   catch_interrupts();
   arguments.options.must_stop = interrupted;
   const reports::Retest found = scenarios::retest(program.systems, *file, arguments.options);

@@ -117,10 +117,8 @@ void print_end(const ShrinkArguments& arguments, const scenarios::Scenario& give
 }
 
 Exit run_shrink(const Program& program, ShrinkArguments arguments) {
-  if (arguments.run.empty() == arguments.seed.empty()) {
-    complain("shrink needs either RUN or --seed");
-    return Exit::kUsage;
-  }
+  if (arguments.run.empty() == arguments.seed.empty())
+    return fail_with(Exit::kUsage, "shrink needs either RUN or --seed");
   if (arguments.run.empty()) {
     const Result<std::string> recorded = record_seed(program, arguments);
     if (!recorded) complain(recorded.error().detail);
@@ -138,10 +136,7 @@ Exit run_shrink(const Program& program, ShrinkArguments arguments) {
                                      arguments.format == "json"});
   }
   Result<scenarios::RunFile> file = load_run_with_plant(program, arguments.run);
-  if (!file) {
-    complain(file.error().detail);
-    return Exit::kUsage;
-  }
+  if (!file) return fail_with(Exit::kUsage, file.error().detail);
   catch_interrupts();
   scenarios::Shrinker shrinker(
       program.systems, *file,
@@ -156,15 +151,13 @@ Exit run_shrink(const Program& program, ShrinkArguments arguments) {
   const Exit exit = interrupted() ? Exit::kInterrupted : Exit::kPassed;
   if (interrupted() && end.trials == 1) return exit;
   if (!end.failed_at_all) {
-    complain("this run passes with this build, so there is nothing to shrink");
-    return Exit::kNothingRan;
+    return fail_with(Exit::kNothingRan,
+                     "this run passes with this build, so there is nothing to shrink");
   }
   count_neighbours(program, arguments, *file, end.smallest);
   end.smallest.replay = program.systems.program() + " replay " + reports::shell_word(out);
-  if (const Status saved = scenarios::save_run(end.smallest, out); !saved) {
-    complain(saved.error().message());
-    return Exit::kInfrastructure;
-  }
+  if (const Status saved = scenarios::save_run(end.smallest, out); !saved)
+    return fail_with(Exit::kInfrastructure, saved.error().message());
   const std::string page = has_place && !interrupted()
                                ? record_shrunk_run(program, end.smallest, folder / "shrunk")
                                : "";

@@ -2,7 +2,6 @@
 // read.
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -12,6 +11,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "nodes/base/nearest.h"
+#include "nodes/base/parse_number.h"
 #include "nodes/trace/trace.h"
 #include "reports/campaign/campaign_records.h"
 #include "reports/text.h"
@@ -95,13 +95,10 @@ Result<scenarios::Shard> choose_shard(const std::string& text) {
 }
 
 // "20" or "20%".
-std::optional<std::uint64_t> parse_percent(const std::string& text) {
-  std::uint64_t percent = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, percent);
-  const bool ends_well = stop == end || std::string_view(stop, end) == "%";
-  if (error != std::errc() || !ends_well || percent > 100) return std::nullopt;
-  return percent;
+std::optional<std::uint64_t> parse_percent(std::string_view text) {
+  if (text.ends_with('%')) text.remove_suffix(1);
+  const auto percent = parse_number<std::uint64_t>(text);
+  return percent <= 100U ? percent : std::nullopt;
 }
 
 std::string base_of(const std::string& text) {
@@ -348,10 +345,7 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
   if (good && !regressions) good = regressions.error();
   const Result<ReportContext> prepared =
       good ? prepare_reports(program, arguments.report) : good.error();
-  if (!prepared) {
-    complain(prepared.error().detail);
-    return Exit::kUsage;
-  }
+  if (!prepared) return fail_with(Exit::kUsage, prepared.error().detail);
   options.regressions = std::move(regressions->jobs);
   for (scenarios::SeedJob& job : options.regressions) job.plant = options.plant;
   reports::CampaignRecord record = campaign_record(program, arguments, *paths, options);
@@ -364,10 +358,7 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
   if (ran) ran = run_campaign(options, arguments.report.terminal, *notes, record);
   record.finished = !interrupted();
   if (ran) ran = note_campaign(arguments.out, record);
-  if (!ran) {
-    complain(ran.error().message());
-    return Exit::kInfrastructure;
-  }
+  if (!ran) return fail_with(Exit::kInfrastructure, ran.error().message());
   ReportContext context = *prepared;
   context.notes = *notes;
   context.notes.insert(context.notes.end(), regressions->notes.begin(), regressions->notes.end());
@@ -392,10 +383,7 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
 Exit run_made_suite(const Program& program, SimArguments arguments,
                     const Program::MakeSuite& make) {
   const Result<Suite> suite = make(arguments.scenarios);
-  if (!suite) {
-    complain(suite.error().detail);
-    return Exit::kUsage;
-  }
+  if (!suite) return fail_with(Exit::kUsage, suite.error().detail);
   if (suite->empty()) return run_sim(program, with_suite_of_plant(program, arguments));
   std::error_code ignored;
   fs::create_directories(arguments.out, ignored);
@@ -404,10 +392,8 @@ Exit run_made_suite(const Program& program, SimArguments arguments,
   for (scenarios::Scenario scenario : *suite) {
     scenario.name = name_among_programs(earlier, scenario);
     const fs::path file = fs::path(arguments.out) / (scenario.name + ".json");
-    if (const Status written = replace_file(file, scenarios::to_json(scenario)); !written) {
-      complain(written.error().detail);
-      return Exit::kInfrastructure;
-    }
+    if (const Status written = replace_file(file, scenarios::to_json(scenario)); !written)
+      return fail_with(Exit::kInfrastructure, written.error().detail);
     arguments.scenarios.push_back(file);
   }
   if (!arguments.seeds) arguments.seeds = std::to_string(suite->front().subject().seeds);
@@ -447,8 +433,7 @@ void add_limits_of_campaign(CLI::App* command, SimArguments* arguments) {
       ->add_option("--out", arguments->out,
                    "output directory; the same command continues an interrupted campaign")
       ->capture_default_str();
-  command->add_option("--progress", arguments->report.terminal.progress, "auto, bar, plain or none")
-      ->check(CLI::IsMember({"auto", "bar", "plain", "none"}));
+  add_progress_option(*command, arguments->report.terminal.progress);
 }
 
 void add_campaign_options(CLI::App* command, const Program& program, SimArguments* arguments,

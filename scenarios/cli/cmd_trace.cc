@@ -28,29 +28,20 @@ Result<reports::RunFiles> replayed_files(const Program& program, const scenarios
 
 Exit run_trace(const Program& program, const TraceArguments& arguments) {
   const Result<scenarios::RunFile> file = load_run_with_plant(program, arguments.run);
-  if (!file) {
-    complain(file.error().detail);
-    return Exit::kUsage;
-  }
+  if (!file) return fail_with(Exit::kUsage, file.error().detail);
   const Result<reports::RunFiles> run = replayed_files(program, *file);
-  if (!run) {
-    complain(run.error().detail);
-    return Exit::kInfrastructure;
-  }
+  if (!run) return fail_with(Exit::kInfrastructure, run.error().detail);
   if (!file->trace_hash.empty() && file->trace_hash != run->trace_hash) {
     complain("this is not the recorded trace, which has the hash " + file->trace_hash +
              " and the build " + file->build);
   }
-  const std::string text = arguments.format == "shiviz" ? reports::shiviz_log(run->trace)
-                                                        : reports::perfetto_trace(*run);
   if (arguments.format == "shiviz") {
-    print_text("%s", text.c_str());
+    print_text("%s", reports::shiviz_log(run->trace).c_str());
   } else {
-    print_json_text(text);
+    print_json_text(reports::perfetto_trace(*run));
   }
   if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return Exit::kPassed;
-  complain("cannot write the trace to standard output");
-  return Exit::kInfrastructure;
+  return fail_with(Exit::kInfrastructure, "cannot write the trace to standard output");
 }
 
 }  // namespace

@@ -101,10 +101,7 @@ class ChainWriter {
 
 Exit run_why(const Program& program, const WhyArguments& arguments) {
   const Result<scenarios::RunFile> file = load_run_with_plant(program, arguments.run);
-  if (!file) {
-    complain(file.error().detail);
-    return Exit::kUsage;
-  }
+  if (!file) return fail_with(Exit::kUsage, file.error().detail);
   const bool is_watched = progress_style({}) == reports::ProgressStyle::kBar;
   const bool is_json = arguments.format == "json";
   scenarios::CauseOptions options = arguments.options;
@@ -134,23 +131,18 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
   if (is_watched) print_progress("\r\033[K");
   if (!why) {
     if (is_new_folder) fs::remove_all(options.directory, error);
-    complain("this run does not fail with this build, so there is nothing to explain");
-    return Exit::kNothingRan;
+    return fail_with(Exit::kNothingRan,
+                     "this run does not fail with this build, so there is nothing to explain");
   }
-  if (is_json || options.futures > 0) {
-    if (is_json) {
-      print_json_text(reports::why_json(*why));
-    } else {
-      print_text("%s", reports::why_text(*why).c_str());
-    }
+  if (is_json) {
+    print_json_text(reports::why_json(*why));
+  } else if (options.futures > 0) {
+    print_text("%s", reports::why_text(*why).c_str());
   } else {
     print_text("To see when the failure became likely, add --futures 8.\n");
   }
   const Result<std::string> page = writer.write(*why);
-  if (!page) {
-    complain(page.error().detail);
-    return Exit::kInfrastructure;
-  }
+  if (!page) return fail_with(Exit::kInfrastructure, page.error().detail);
   if (!is_json) print_text("\nreport: %s\n", page->c_str());
   return exit;
 }

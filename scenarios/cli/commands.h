@@ -42,6 +42,8 @@ int run(CLI::App& app, Program& program, int argc, char** argv);
 
 // --format text|json
 void add_format_option(CLI::App& command, std::string& format);
+// --progress auto|bar|plain|none
+void add_progress_option(CLI::App& command, std::string& progress);
 
 // Makes the command a `sim --bin` with other options for the program. By default it runs one seed,
 // and stops at the first failure. It reuses no result.
@@ -67,9 +69,10 @@ void add_new(CLI::App& app, Program& program);
 void add_check(CLI::App& app, Program& program);
 void add_explain(CLI::App& app, Program& program);
 void add_real(CLI::App& app, Program& program);
-void add_plants(CLI::App& app, Program& program);
 void add_model_check(CLI::App& app, Program& program);
 void add_version(CLI::App& app, Program& program);
+// Hidden: it measures the testbed, and works only in the plants build.
+void add_plants(CLI::App& app, Program& program);
 // Hidden: what a determinism check starts.
 void add_rerun(CLI::App& app, Program& program);
 

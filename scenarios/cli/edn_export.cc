@@ -35,15 +35,12 @@ std::optional<std::string> find_export_refusal(const checker::History& history,
 
 Exit export_edn(const checker::History& history, const std::string& source,
                 const std::string& target) {
-  if (const auto refusal = find_export_refusal(history, source, target)) {
-    complain("--export-edn " + target + ": " + *refusal);
-    return Exit::kUsage;
-  }
+  if (const auto refusal = find_export_refusal(history, source, target))
+    return fail_with(Exit::kUsage, "--export-edn " + target + ": " + *refusal);
   const checker::Status written = checker::write_edn_file(target, history);
   if (written) return Exit::kPassed;
-  complain("--export-edn " + written.problem().text() +
-           "; name a file in a writable folder with free space");
-  return Exit::kInfrastructure;
+  return fail_with(Exit::kInfrastructure, "--export-edn " + written.problem().text() +
+                                              "; name a file in a writable folder with free space");
 }
 
 }  // namespace plumbline::cli

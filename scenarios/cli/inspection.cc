@@ -1,7 +1,6 @@
 #include "scenarios/cli/inspection.h"
 
 #include <fmt/format.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -165,8 +164,7 @@ void run_command(scenarios::SimRun& run, NodeId node, const std::string& line, I
   if (!log.empty())
     found.text += simulation.name(node) + " logged meanwhile:\n" + with_line_end(log);
   if (missing.empty()) {
-    const harness::ProcessEnd end{WIFSIGNALED(*status),
-                                  WIFEXITED(*status) ? WEXITSTATUS(*status) : WTERMSIG(*status)};
+    const auto end = harness::ProcessEnd::of_status(*status);
     json[end.by_signal ? "signal" : "status"] = end.code;
     found.text += "the command ended at " + seconds_text(ended) + " with " + end.text() + "\n";
   } else {

@@ -1,14 +1,12 @@
 #include "scenarios/cli/line_filter.h"
 
-#include <regex.h>
-
 #include <algorithm>
 #include <charconv>
 #include <cmath>
-#include <memory>
 #include <set>
 
 #include "reports/run/trace_lines.h"
+#include "scenarios/subjects/script/pattern.h"
 
 namespace plumbline::cli {
 namespace {
@@ -16,24 +14,6 @@ namespace {
 // Without options: how much of the run is printed before its failure.
 constexpr Duration kLastLinesSpan = milliseconds(300);
 constexpr std::size_t kLastLinesMax = 400;
-
-// POSIX, because std::regex overflows the stack on long lines.
-Result<std::function<bool(const std::string&)>> compile_grep(const std::string& pattern) {
-  auto compiled = std::make_unique<regex_t>();
-  if (const int error = ::regcomp(compiled.get(), pattern.c_str(), REG_EXTENDED | REG_NOSUB)) {
-    char reason[128];
-    ::regerror(error, compiled.get(), reason, sizeof reason);
-    return Error{Errc::kInvalid, "--grep " + pattern + ": " + reason +
-                                     "; write a regular expression as for grep -E"};
-  }
-  const std::shared_ptr<regex_t> shared(compiled.release(), [](regex_t* regex) {
-    ::regfree(regex);
-    delete regex;
-  });
-  return std::function([shared](const std::string& line) {
-    return ::regexec(shared.get(), line.c_str(), 0, nullptr, 0) == 0;
-  });
-}
 
 Result<std::uint32_t> find_traced_node(const reports::Trace& trace, const std::string& name) {
   if (name == "world") return 0U;
@@ -111,11 +91,15 @@ Status LineFilter::parse() {
   if (is_earlier(*to, *from)) {
     return Error{Errc::kInvalid, "--to " + to_text_ + " is before --from " + from_text_};
   }
-  const auto matches = compile_grep(grep_);
-  if (!matches) return matches.error();
+  // POSIX, because std::regex overflows the stack on long lines.
+  const auto pattern = harness::Pattern::compile(grep_);
+  if (!pattern) {
+    return Error{Errc::kInvalid, "--grep " + grep_ + ": " + pattern.error().detail +
+                                     "; write a regular expression as for grep -E"};
+  }
   from_ = *from;
   to_ = *to;
-  matches_ = *matches;
+  matches_ = std::bind_front(&harness::Pattern::is_in, *pattern);
   return {};
 }
 

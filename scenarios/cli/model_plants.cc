@@ -4,10 +4,6 @@
 #include <filesystem>
 #include <optional>
 
-#ifdef PLUMBLINE_PLANTS
-#include "plumbline_plants.h"
-#endif
-
 #include "nodes/base/json/json.h"
 #include "scenarios/campaign/fork_pool.h"
 #include "scenarios/campaign/plant_hunt.h"
@@ -37,14 +33,6 @@ struct Walked {
   bool ended = true;     // false: the scope was not exhausted
 };
 
-bool planted_text_ran() {
-#ifdef PLUMBLINE_PLANTS
-  return plants::executions != 0;
-#else
-  return false;
-#endif
-}
-
 // In the process of its own.
 std::string walk_planted(const ModelHunt& hunt, const std::string& plant,
                          const std::string& scope) {
@@ -66,7 +54,7 @@ std::string walk_planted(const ModelHunt& hunt, const std::string& plant,
                         {"depth", e.finding ? e.path.size() : e.depth},
                         {"states", e.states},
                         {"seconds", e.processor_seconds},
-                        {"planted", planted_text_ran()},
+                        {"planted", scenarios::plant_executions() != 0},
                         {"ended", e.end == model::End::kExhausted || e.finding.has_value()}});
 }
 
@@ -92,16 +80,7 @@ Walked walk_in_a_process(const ModelHunt& hunt, const std::string& plant,
                          const std::string& scope) {
   scenarios::ForkPool pool(
       {.jobs = 1, .wall_seconds_max = 1'800, .memory_bytes_max = hunt.memory * 2});
-  Walked walked;
-  bool given = false;
-  pool.run(
-      [&]() -> std::optional<std::pair<std::uint64_t, scenarios::ForkPool::Job>> {
-        if (std::exchange(given, true)) return std::nullopt;
-        return std::pair{std::uint64_t{0}, [&] { return walk_planted(hunt, plant, scope); }};
-      },
-      [&](std::uint64_t, const scenarios::JobEnd& end) { walked = read_end(scope, end); },
-      interrupted, [] {});
-  return walked;
+  return read_end(scope, pool.run_all({[&] { return walk_planted(hunt, plant, scope); }}).front());
 }
 
 void tell_row(const PlantInfo& plant, const Walked& walked) {
@@ -140,10 +119,8 @@ bool is_wanted(const PlantInfo& plant, const std::string& only) {
 }  // namespace
 
 Exit hunt_in_model(const ModelHunt& hunt) {
-  if (const Status plants = require_plants(); !plants) {
-    complain(plants.error().detail);
-    return Exit::kUsage;
-  }
+  if (const Status plants = require_plants(); !plants)
+    return fail_with(Exit::kUsage, plants.error().detail);
   const std::vector<PlantInfo> plants = scenarios::woven_plants();
   std::error_code ignored;
   if (!hunt.out.empty()) fs::create_directories(hunt.out, ignored);

@@ -14,6 +14,7 @@
 #include "scenarios/processes/hosts/abilities.h"
 #include "scenarios/processes/node_process.h"
 #include "scenarios/run/checkout.h"
+#include "scenarios/spec/subject.h"
 #include "scenarios/subjects/script/server_system.h"
 #include "sim/linux/inputs/harmless.h"
 #include "sim/linux/inputs/secrets.h"
@@ -88,7 +89,7 @@ std::optional<scenarios::RunFile> RealSetup::adopt_simulated_run(const std::stri
   const scenarios::ProgramSpec program =
       scenarios::in_folder(*scenario.program, scenarios::choose_folder(*scenario.program, run));
   // The clients of a store meet the servers of a script only in the simulator.
-  if (program.command.empty() || (scenario.system != "server" && !program.server->is_launched))
+  if (program.command.empty() || (!has_script_clients(scenario) && !program.server->is_launched))
     return *file;
   const fs::path script = fs::path(program.folder) / program.command.front();
   if (server.empty() && launch.empty())
@@ -160,14 +161,6 @@ harness::ProcessClusterOptions RealSetup::cluster_options(scenarios::System& sys
   options.program = plumbd.empty() ? beside_us.string() : plumbd;
   if (!upgrade_from.empty()) options.former_program = (fs::path(upgrade_from) / name).string();
   return options;
-}
-
-std::string RealSetup::check_command(const scenarios::Systems& systems,
-                                     const std::string& run) const {
-  return systems.program() + " check " +
-         reports::shell_word((fs::path(run) / "history.jsonl").string()) +
-         (level.empty() ? "" : " --level " + level) +
-         (may_lose_writes ? " --params durable=no" : "");
 }
 
 std::string RealSetup::own_check_command(const scenarios::Scenario& scenario, std::uint64_t seed,

@@ -37,9 +37,7 @@ struct RealSetup {
   // For a run in the directory `run`. It completes `system`, which must outlive that run.
   harness::ProcessClusterOptions cluster_options(scenarios::System& system,
                                                  const std::string& run) const;
-  // What happened on real machines does not happen again, but it can be judged again.
-  std::string check_command(const scenarios::Systems& systems, const std::string& run) const;
-  // The same for the script's own check.
+  // What happened on real machines does not happen again, but the script can judge it again.
   std::string own_check_command(const scenarios::Scenario& scenario, std::uint64_t seed,
                                 const std::string& run) const;
 };

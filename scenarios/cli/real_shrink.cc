@@ -155,8 +155,8 @@ Exit shrink_real_run(const Program& own, const RealShrink& arguments) {
   const auto file = load_run_argument({*systems, "", own.exit, {}}, arguments.folder);
   if (!file) return refuse_shrink(file.error());
   if (file->verdict == "pass" || file->scenario.faults.empty()) {
-    complain("this real run has passed or has no faults, so there is nothing to shrink");
-    return Exit::kNothingRan;
+    return fail_with(Exit::kNothingRan,
+                     "this real run has passed or has no faults, so there is nothing to shrink");
   }
   catch_interrupts();
   RealShrinker shrinker(*systems, *setup, *file, arguments.folder);

@@ -43,22 +43,26 @@ Teeth::Row bite(const Program& program, const std::string& file, scenarios::RunF
 
 Result<Regressions> load_whole_regressions(const Program& program, const std::string& folder,
                                            const std::string& out) {
-  auto shrunk = load_regressions(program, folder, out);
-  if (!shrunk) return shrunk.error();
-  Regressions all{std::move(*shrunk)};
+  const auto job_of = [&](const scenarios::RunFile& run, const std::string& name) {
+    scenarios::SeedJob job{.request = scenarios::request_of(program.systems, run),
+                           .out = out,
+                           .program = program.systems.program()};
+    job.request.scenario.name = name;
+    return job;
+  };
+  Regressions all;
+  std::vector<scenarios::SeedJob> whole;  // they run after all shrunk ones
   std::vector<std::string> lone;
   for (const std::string& file : json_files_of(folder)) {
     const Result<scenarios::RunFile> run = load_run_as_test(program, file);
     if (!run) return run.error();
+    all.jobs.push_back(job_of(*run, regression_name(file)));
     const std::vector<scenarios::RunFile> companions = scenarios::companions_of(*run);
     if (companions.empty()) lone.push_back(file);
-    for (const scenarios::RunFile& one : companions) {
-      all.jobs.push_back({.request = scenarios::request_of(program.systems, one),
-                          .out = out,
-                          .program = program.systems.program()});
-      all.jobs.back().request.scenario.name = regression_name(file) + "-whole";
-    }
+    for (const scenarios::RunFile& one : companions)
+      whole.push_back(job_of(one, regression_name(file) + "-whole"));
   }
+  all.jobs.insert(all.jobs.end(), whole.begin(), whole.end());
   if (lone.empty()) return all;
   all.notes.push_back(reports::counted(lone.size(), "regression") +
                       " ran without a whole run, and may pass although the bug is back. Shrink the "

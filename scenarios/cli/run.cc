@@ -73,6 +73,11 @@ void add_format_option(CLI::App& command, std::string& format) {
   command.add_option("--format", format, "text or json")->check(CLI::IsMember({"text", "json"}));
 }
 
+void add_progress_option(CLI::App& command, std::string& progress) {
+  command.add_option("--progress", progress, "auto, bar, plain or none")
+      ->check(CLI::IsMember({"auto", "bar", "plain", "none"}));
+}
+
 int run(CLI::App& app, Program& program, int argc, char** argv) {
   app.require_subcommand(1);
   app.set_version_flag("--version", app.get_name() + " " + scenarios::build_id(),

@@ -179,23 +179,6 @@ std::string regression_name(const std::string& file) {
   return "regression-" + name;
 }
 
-Result<std::vector<scenarios::SeedJob>> load_regressions(const Program& program,
-                                                         const std::string& folder,
-                                                         const std::string& out) {
-  std::vector<scenarios::SeedJob> jobs;
-  for (const std::string& file : json_files_of(folder)) {
-    Result<scenarios::RunFile> run = load_run_as_test(program, file);
-    if (!run) return run.error();
-    scenarios::SeedJob job;
-    job.request = scenarios::request_of(program.systems, *run);
-    job.request.scenario.name = regression_name(file);
-    job.out = out;
-    job.program = program.systems.program();
-    jobs.push_back(std::move(job));
-  }
-  return jobs;
-}
-
 Result<scenarios::RunFile> load_run_with_plant(const Program& program, const std::string& run) {
   Result<scenarios::RunFile> file = load_run_argument(program, run);
   if (!file) return file;

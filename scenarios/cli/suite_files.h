@@ -38,10 +38,6 @@ std::string find_in_tree(const std::string& relative);
 
 // "regression-" and the name of the file, in the letters that the name of a scenario may have.
 std::string regression_name(const std::string& file);
-// Every run file of the folder, as jobs.
-Result<std::vector<scenarios::SeedJob>> load_regressions(const Program& program,
-                                                         const std::string& folder,
-                                                         const std::string& out);
 
 // Writes report.html into a run's directory, of what is there. Returns its path; "" when what is
 // there cannot be read.

@@ -193,7 +193,7 @@ Result<ReportContext> prepare_reports(const Program& program, const ReportArgume
     context.acceptances = std::move(acceptances.value());
   }
   if (arguments.ledger.empty()) return context;
-  const auto usable = read_ledger(arguments.ledger, "");
+  const auto usable = recall_ledger(arguments.ledger, "", "");
   if (!usable && !is_damaged_ledger(usable.error(), arguments)) return usable.error();
   return context;
 }
@@ -204,8 +204,8 @@ Exit append_job_summary(const std::string& out) {
   std::ofstream file(path, std::ios::binary | std::ios::app);
   file << reports::file_content(fs::path(out) / "suite.md").value_or("") << std::flush;
   if (file) return Exit::kPassed;
-  complain(std::string("cannot append to GITHUB_STEP_SUMMARY=") + path);
-  return Exit::kInfrastructure;
+  return fail_with(Exit::kInfrastructure,
+                   std::string("cannot append to GITHUB_STEP_SUMMARY=") + path);
 }
 
 Exit write_reports(const std::string& out, const ReportArguments& arguments,
@@ -213,10 +213,7 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   std::vector<reports::CampaignRecord> campaigns = campaigns_in(out);
   const fs::path path = fs::path(out) / "results.jsonl";
   const auto all = reports::file_content(path);
-  if (!all) {
-    complain(path.string() + ": the results cannot be read");
-    return Exit::kInfrastructure;
-  }
+  if (!all) return fail_with(Exit::kInfrastructure, path.string() + ": the results cannot be read");
   const std::string results = leave_out(context.left_out, campaigns, *all);
   reports::SuiteSummary summary = reports::summarize(
       results, {.probes = context.probes.value_or(reports::probes_of(campaigns))});
@@ -235,15 +232,12 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   if (!campaigns.empty()) summary.occasion = {campaigns.back().commit, campaigns.back().date};
   summary.time = reports::start_of(campaigns);
   write_run_pages(out, summary);
-  Status followed;
-  if (context.program != nullptr) {
-    const std::string plant = campaigns.empty() ? "" : campaigns.back().plant;
-    FollowUp campaign{*context.program, out, plant, context.jobs};
-    for (const reports::CampaignRecord& record : campaigns) {
-      for (const auto& [name, scenario] : record.programs) campaign.programs[name] = scenario;
-    }
-    followed = follow_up(campaign, arguments, context, summary);
+  const std::string plant = campaigns.empty() ? "" : campaigns.back().plant;
+  FollowUp campaign{*context.program, out, plant, context.jobs};
+  for (const reports::CampaignRecord& record : campaigns) {
+    for (const auto& [name, scenario] : record.programs) campaign.programs[name] = scenario;
   }
+  const Status followed = follow_up(campaign, arguments, context, summary);
   Status written = write_suite_reports(out, summary);
   if (written) written = followed;
   if (context.prints_summary && arguments.format == "json") {

@@ -35,7 +35,7 @@ struct ReportContext {
   std::vector<std::string> notes;  // for all reports
   // By default those of all campaigns that the directory has.
   std::optional<std::vector<reports::KnownProbe>> probes;
-  const Program* program = nullptr;  // without it, no failure is retested or explained
+  const Program* program = nullptr;  // retests and explains the failures
   unsigned jobs = 1;
   std::optional<std::vector<reports::TrackedFailure>> earlier = {};  // of the baseline
   std::vector<reports::Acceptance> acceptances = {};

@@ -14,6 +14,7 @@
 #include "nodes/base/for_terminal.h"
 #include "nodes/base/utf8.h"
 #include "reports/text.h"
+#include "scenarios/campaign/crashes/watchdog.h"
 
 namespace plumbline::cli {
 namespace {
@@ -21,11 +22,7 @@ namespace {
 volatile sig_atomic_t interrupts = 0;
 volatile std::int64_t interrupted_at_ms = 0;  // only the handler uses it
 
-std::int64_t monotonic_milliseconds() {
-  timespec now{};
-  ::clock_gettime(CLOCK_MONOTONIC, &now);
-  return now.tv_sec * 1000 + now.tv_nsec / 1'000'000;
-}
+std::int64_t monotonic_milliseconds() { return scenarios::monotonic_time().ns / 1'000'000; }
 
 // The program timeout sends its signal twice: to its child, and to the process group.
 void on_interrupt(int) {
@@ -127,6 +124,11 @@ void print_json_text(const std::string& json) {
 
 void complain(const std::string& line) {
   print_errors(program_invocation_short_name + (": " + line) + "\n");
+}
+
+Exit fail_with(Exit exit, const std::string& line) {
+  complain(line);
+  return exit;
 }
 
 bool interrupted() { return interrupts != 0; }

@@ -4,6 +4,7 @@
 
 #include "reports/json_fields.h"
 #include "reports/terminal.h"
+#include "scenarios/cli/exit_code.h"
 
 namespace plumbline::cli {
 
@@ -37,6 +38,8 @@ void print_json_text(const std::string& json);
 
 // "<program>: <line>" on standard error.
 void complain(const std::string& line);
+// The same for a command that ends because of it. Returns `exit`.
+Exit fail_with(Exit exit, const std::string& line);
 
 // True once the user has asked to stop; a second time ends the program at once.
 bool interrupted();

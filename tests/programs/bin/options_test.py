@@ -56,6 +56,10 @@ class Help(Case):
             self.assertLessEqual(max(map(len, lines)), 80, mode)
             self.assertRegex("\n".join(lines), r"(?s)What to test:.*--time SECONDS.*--help-all")
 
+    def test_the_help_does_not_list_the_command_plants(self):
+        self.assertNotRegex(self.plumbline("--help"), r"(?m)^  plants\b")
+        self.assertIn("--only-regressions", self.plumbline("plants", "--help"))
+
     def test_no_help_has_a_type_of_the_parser(self):
         commands = re.findall(r"^  (\w[\w-]*)", self.plumbline("--help"), re.M)
         self.assertIn("replay", commands)

@@ -79,8 +79,6 @@ Result<std::unique_ptr<ProcessCluster>> ProcessCluster::open(real::EventLoop& lo
 
 Result<std::unique_ptr<ProcessCluster>> ProcessCluster::prepare(
     std::unique_ptr<ProcessCluster> cluster) {
-  const Status readable = cluster->random_.set_overrides(cluster->options_.overrides);
-  if (!readable) return readable.error();
   if (const Status added = cluster->add_nodes(); !added) return added.error();
   if (const Status opened = cluster->open_links(); !opened) return opened.error();
   if (const Status told = cluster->set_arguments(); !told) return told.error();

@@ -39,7 +39,6 @@ struct ProcessClusterOptions {
   std::string plant;      // switched on in each process; empty: none
   bool trace = false;     // processes tell everything in their logs
   std::uint64_t seed = 0;
-  std::vector<Override> overrides;
   // Servers that run already. If there are any, no process is started, and no fault is possible.
   std::vector<Address> targets;
   // A shell command that starts one server of etcd's API, in place of `program`. Its placeholders

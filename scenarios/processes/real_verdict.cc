@@ -23,7 +23,6 @@ RunResult RealRun::judge() const {
   result.ended = ended_;
   result.history = scenarios::masked_history(scenario_, cluster_->recorder().history());
   result.fault_periods = cluster_->evident_periods();
-  result.unused_overrides = cluster_->random().unused_overrides();
   scenarios::add_tallies(result, result.history, *nemesis_);
   result.first_writes = scenarios::first_writes(result.fault_periods, result.history, std::nullopt);
   const auto options = scenarios::check_options(scenario_, healed_at_, options_.system->check);

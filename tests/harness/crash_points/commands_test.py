@@ -56,6 +56,11 @@ class Case(unittest.TestCase):
 
 
 class Bugs(Case):
+    def crash(self, *words, code):
+        """The reports would also have the failures of the programs before."""
+        shutil.rmtree(self.place.path / "out", ignore_errors=True)
+        return super().crash(*words, code=code)
+
     def crash_program(self, kind, bug, *options, code):
         shutil.copy(pathlib.Path(__file__).with_name("programs.py"), self.place.path)
         self.place.environment["BUG"] = bug

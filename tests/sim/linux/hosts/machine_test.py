@@ -77,14 +77,14 @@ class Machine(Hosted):
         run = self.on_hosts("1:mkfifo /run/pipe; echo >/run/pipe")
         self.assertRegex(run.stderr, "refused: .*named pipe /run/pipe")
 
-    def test_a_mount_in_tmp_stays_readable(self):
+    def test_a_mount_in_tmp_is_readable_and_its_changes_stay_on_the_host(self):
         self.output("1:true")
         script = ('mount -t tmpfs own "$1" && echo text >"$1/old" && '
-                  'exec "$0" "1:cat $1/old && touch $1-new && ! touch $1/new"')
+                  '"$0" "1:cat $1/old && touch $1-new $1/new" && ls "$1"')
         with tempfile.TemporaryDirectory(dir="/tmp") as folder:
             run = subprocess.run(["unshare", "-Urm", "sh", "-c", script, given.on_hosts, folder],
                                  text=True, capture_output=True, check=False)
-            self.assertEqual((run.returncode, run.stdout), (0, "text\n"), run.stderr)
+            self.assertEqual((run.returncode, run.stdout), (0, "text\nold\n"), run.stderr)
             self.assertFalse(os.path.exists(f"{folder}-new"))
 
     def test_a_limit_on_namespaces_is_named(self):

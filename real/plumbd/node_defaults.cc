@@ -89,12 +89,6 @@ Status refuse_wildcard(const char* flag, const Address& given, const Address& ow
       ", but the other nodes need an address at which they reach this one; give it with " + remedy);
 }
 
-Result<std::string> own_peer(std::uint32_t node, const std::string& listens) {
-  const Result<Address> address = parse_address(listens);
-  if (!address) return invalid("--listen-peers " + listens + ": " + address.error().detail);
-  return std::to_string(node) + "=" + text_of(reachable_address(*address));
-}
-
 Result<std::optional<Joining>> add_defaults(ReplicaFlags& flags) {
   if (flags.has_default_peers) flags.peers.clear();
   if (is_one_of_several(flags)) {
@@ -117,10 +111,10 @@ Result<std::optional<Joining>> add_defaults(ReplicaFlags& flags) {
     flags.cluster = owner->cluster;
   }
   if (flags.peers.empty()) {
-    const auto own =
-        own_peer(flags.node, flags.listen_peers.empty() ? "127.0.0.1:0" : flags.listen_peers);
-    if (!own) return own.error();
-    flags.peers = {*own};
+    const std::string listens = flags.listen_peers.empty() ? "127.0.0.1:0" : flags.listen_peers;
+    const Result<Address> address = parse_address(listens);
+    if (!address) return invalid("--listen-peers " + listens + ": " + address.error().detail);
+    flags.peers = {std::to_string(flags.node) + "=" + text_of(reachable_address(*address))};
   }
   return joining_of(flags, wanted, owner.has_value());
 }

@@ -27,8 +27,6 @@ Address reachable_address(Address listens);
 // that name, because several machines may have one name, or a name that only they resolve.
 Status refuse_wildcard(const char* flag, const Address& given, const Address& own,
                        const std::vector<std::string>& join_to, const char* remedy);
-// The value of --peer for this node alone. `listens` is that of --listen-peers.
-Result<std::string> own_peer(std::uint32_t node, const std::string& listens);
 
 // Fills in the flags that were left out, and returns what --join-to asks for. Errors: kInvalid.
 Result<std::optional<Joining>> add_defaults(ReplicaFlags& flags);

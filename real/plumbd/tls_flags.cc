@@ -60,11 +60,6 @@ void add_tls_flags(CLI::App& command, tls::Options& options) {
       ->delimiter(',');
   add_name("--tls-min-version", options.versions.min, "TLS1.2 (default) or TLS1.3");
   add_name("--tls-max-version", options.versions.max, "TLS1.2 or TLS1.3 (default)");
-  add_tls_call_flags(command, options);
-}
-
-void add_tls_call_flags(CLI::App& command, tls::Options& options) {
-  if (command.get_option_no_throw("--client-cert-file") != nullptr) return;
   add_tls_file(
       command, "--server-ca-file", options.server_ca_file,
       "authorities for --join-to and calls to https:// addresses (default: --trusted-ca-file)");

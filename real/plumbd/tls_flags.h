@@ -11,8 +11,6 @@ inline constexpr char kTlsGroup[] = "TLS";
 
 // The flags that all kinds of nodes have. Their names are etcd's.
 void add_tls_flags(CLI::App& command, tls::Options& options);
-// Those of them for calls to client ports. It does nothing if the command has them.
-void add_tls_call_flags(CLI::App& command, tls::Options& options);
 // Lets ETCD_... set the flags of add_tls_flags(), where PLUMBLINE_... is not set.
 void accept_etcd_tls_variables(CLI::App& command);
 

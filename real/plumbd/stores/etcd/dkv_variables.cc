@@ -6,11 +6,13 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/lower_case.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/base/typed_text.h"
 #include "real/asio/address.h"
 #include "real/command_line/parse.h"
 #include "real/plumbd/log_flags.h"
+#include "real/plumbd/node_flags.h"
 #include "real/plumbd/stores/etcd/kind.h"
 #include "real/plumbd/tls_flags.h"
 
@@ -26,31 +28,29 @@ struct DkvNode {
   Address rpc;
 };
 
-Error bad_variable(std::string line) { return {Errc::kInvalid, std::move(line)}; }
-
 Result<std::string> read(const std::string& name, const std::string& example) {
   const char* const value = std::getenv(name.c_str());
   if (value != nullptr && !trimmed(value).empty()) return std::string(trimmed(value));
-  return bad_variable(name + " is not set; for example " + name + "=" + example);
+  return invalid(name + " is not set; for example " + name + "=" + example);
 }
 
 Result<std::uint16_t> read_port(const std::string& name, const std::string& example) {
   const Result<std::string> text = read(name, example);
   if (!text) return text.error();
   if (const auto port = parse_number<std::uint16_t>(*text); port && *port != 0) return *port;
-  return bad_variable(name + " " + *text + " is no port; use a number from 1 to 65535");
+  return invalid(name + " " + *text + " is no port; use a number from 1 to 65535");
 }
 
 Result<DkvNode> parse_node(const std::string& text) {
   const std::string where = "DKV_CLUSTER " + text;
   const std::size_t at = text.find('@');
-  if (at == std::string::npos || at == 0) return bad_variable(where + ": write it as ID@host:port");
+  if (at == std::string::npos || at == 0) return invalid(where + ": write it as ID@host:port");
   const Result<Address> address = parse_address(text.substr(at + 1));
-  if (!address) return bad_variable(where + ": " + address.error().detail);
+  if (!address) return invalid(where + ": " + address.error().detail);
   if (address->port == 0 || address->port > kRpcPortMax) {
-    return bad_variable(where + ": use a port from 1 to " + std::to_string(kRpcPortMax) +
-                        ", because nodes connect to each other " +
-                        std::to_string(kPeerPortDistance) + " ports above it");
+    return invalid(where + ": use a port from 1 to " + std::to_string(kRpcPortMax) +
+                   ", because nodes connect to each other " + std::to_string(kPeerPortDistance) +
+                   " ports above it");
   }
   return DkvNode{text.substr(0, at), *address};
 }
@@ -65,10 +65,10 @@ Result<std::vector<DkvNode>> read_cluster() {
     if (!node) return node.error();
     for (const DkvNode& other : nodes) {
       if (other.id == node->id)
-        return bad_variable("DKV_CLUSTER: node " + node->id + " is listed twice");
+        return invalid("DKV_CLUSTER: node " + node->id + " is listed twice");
       if (other.rpc == node->rpc) {
-        return bad_variable("DKV_CLUSTER: nodes " + other.id + " and " + node->id +
-                            " have the same address, " + text_of(node->rpc));
+        return invalid("DKV_CLUSTER: nodes " + other.id + " and " + node->id +
+                       " have the same address, " + text_of(node->rpc));
       }
     }
     nodes.push_back(std::move(*node));
@@ -81,21 +81,21 @@ Result<std::vector<DkvNode>> read_cluster() {
 Result<bool> apply_log_level() {
   const Result<std::string> level = read("DKV_LOG_LEVEL", "info");
   if (!level) return false;
-  const std::string word = CLI::detail::to_lower(*level);
+  const std::string word = lower_case(*level);
   if (word == "debug" || word == "info" || word == "warn" || word == "warning" || word == "error") {
     set_log_level(word);
     return word == "debug";
   }
-  return bad_variable("DKV_LOG_LEVEL " + *level + " is unknown; use debug, info, warn or error");
+  return invalid("DKV_LOG_LEVEL " + *level + " is unknown; use debug, info, warn or error");
 }
 
 Status read_switch(const std::string& name, bool& on) {
   const Result<std::string> text = read(name, "true");
   if (!text) return {};
-  const std::string word = CLI::detail::to_lower(*text);
+  const std::string word = lower_case(*text);
   on = word == "true" || word == "1";
   if (on || word == "false" || word == "0") return {};
-  return bad_variable(name + " " + *text + " is unknown; use true or false");
+  return invalid(name + " " + *text + " is unknown; use true or false");
 }
 
 // Each flag of plumbd for TLS has a variable: DKV_CERT_FILE for --cert-file.
@@ -112,7 +112,7 @@ Status read_protection(ReplicaFlags& flags) {
   }
   const char* const program = "dkv";
   if (const auto error = parse_arguments(variables, 1, &program)) {
-    return bad_variable(std::string("a variable for TLS is wrong: ") + error->what());
+    return invalid(std::string("a variable for TLS is wrong: ") + error->what());
   }
   return read_switch("DKV_INSECURE", flags.insecure);
 }
@@ -124,21 +124,20 @@ std::uint16_t peer_port(const DkvNode& node) {
 Status check_own(const DkvNode& self, std::uint16_t rpc_port, std::uint16_t rest_port,
                  bool may_be_public) {
   if (self.rpc.port != rpc_port) {
-    return bad_variable("DKV_RPC_PORT " + std::to_string(rpc_port) + " is not the port of node " +
-                        self.id + " in DKV_CLUSTER, " + std::to_string(self.rpc.port));
+    return invalid("DKV_RPC_PORT " + std::to_string(rpc_port) + " is not the port of node " +
+                   self.id + " in DKV_CLUSTER, " + std::to_string(self.rpc.port));
   }
   if (rest_port == rpc_port || rest_port == peer_port(self)) {
-    return bad_variable("DKV_REST_PORT " + std::to_string(rest_port) + " is taken by " +
-                        (rest_port == rpc_port ? "DKV_RPC_PORT" : "the connections of nodes") +
-                        "; choose another port");
+    return invalid("DKV_REST_PORT " + std::to_string(rest_port) + " is taken by " +
+                   (rest_port == rpc_port ? "DKV_RPC_PORT" : "the connections of nodes") +
+                   "; choose another port");
   }
   const Result<bool> loopback = real::is_loopback(self.rpc);
   if (!loopback) return Error{Errc::kInvalid, "DKV_CLUSTER: " + loopback.error().detail, true};
   if (*loopback || may_be_public) return {};
-  return bad_variable(
-      "DKV_CLUSTER " + self.id + "@" + text_of(self.rpc) +
-      " is not a loopback address: every machine that reaches it could read and write;"
-      " protect it with TLS, or set DKV_INSECURE=true to allow that");
+  return invalid("DKV_CLUSTER " + self.id + "@" + text_of(self.rpc) +
+                 " is not a loopback address: every machine that reaches it could read and write;"
+                 " protect it with TLS, or set DKV_INSECURE=true to allow that");
 }
 
 }  // namespace
@@ -158,7 +157,7 @@ Result<ReplicaSettings> read_dkv_variables() {
   if (!trace) return trace.error();
   const auto self = std::find_if(nodes->begin(), nodes->end(),
                                  [&](const DkvNode& node) { return node.id == *id; });
-  if (self == nodes->end()) return bad_variable("DKV_NODE_ID " + *id + " is not in DKV_CLUSTER");
+  if (self == nodes->end()) return invalid("DKV_NODE_ID " + *id + " is not in DKV_CLUSTER");
   ReplicaFlags flags;
   Status good = read_protection(flags);
   if (good) good = check_own(*self, *rpc_port, *rest_port, flags.may_be_public());

@@ -149,8 +149,6 @@ void add_flags(CLI::App& command, MaintenanceFlags& flags) {
                  "the version that it reports to clients, which choose features by it")
       ->capture_default_str()
       ->group(kEtcdOptions);
-  if (command.get_option_no_throw(kMemoryFlag) == nullptr)
-    adder(command)(kMemoryFlag, flags.memory_mib_max, "");
   CLI::Option& memory = *command.get_option(kMemoryFlag);
   memory.description(memory.get_description() + ". It also sizes the caches and the log of mvcc");
   add_restore_flags(command, flags);
@@ -166,7 +164,6 @@ Result<ReplicaSettings> with_maintenance(Result<ReplicaSettings> settings,
   if (done) done = set_comparisons(flags, *settings);
   if (done) done = set_bump(flags, options);
   if (done) done = set_version(flags.etcd_version, options);
-  if (flags.memory_mib_max != 0) settings->memory_mib_max = flags.memory_mib_max;
   if (done && settings->store == kMvccKind.name)
     done = set_memory(settings->memory_mib_max.value_or(0), *settings);
   if (done && settings->store != kMvccKind.name)

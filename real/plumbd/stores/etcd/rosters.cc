@@ -16,13 +16,6 @@ constexpr char kRosterMark = '\0';
 constexpr Duration kForgetSenderAfter = seconds(3);
 constexpr std::size_t kSendersMax = 256;
 
-const membership::Seat* find_seat(const membership::Roster& roster, ReplicaId replica) {
-  for (const membership::Seat& seat : roster.seats()) {
-    if (seat.replica() == replica.value) return &seat;
-  }
-  return nullptr;
-}
-
 // A node that returns as a new replica keeps its name and its URLs.
 const membership::Seat* find_seat(const membership::Roster& roster, NodeId node) {
   for (const membership::Seat& seat : roster.seats()) {
@@ -74,7 +67,7 @@ void Rosters::update() {
   message.set_is_from_leader(group_->core()->leading() != nullptr);
   const Bytes payload = kRosterMark + message.SerializeAsString();
   std::set<NodeId> nodes = pinned_;
-  for (const auto& [node, address] : ports_.peers ? ports_.peers() : peers_) nodes.insert(node);
+  for (const auto& [node, address] : ports_.peers()) nodes.insert(node);
   nodes.erase(self_);
   for (const NodeId node : nodes) inner_.send(node, {.kind = "roster"}, payload);
 }
@@ -95,9 +88,10 @@ void Rosters::receive(NodeId from, const membership::RosterMessage& message) {
   check_removal(roster);
   // A member publishes only after it has applied entries of a leader, and those are durable.
   const raft::Raft& core = *group_->core();
-  const membership::Seat* const seat = find_seat(roster, core.self());
+  const auto seat =
+      std::ranges::find(roster.seats(), core.self().value, &membership::Seat::replica);
   const bool is_empty = core.last_index() <= LogIndex(1) && !core.in_doubt();
-  if (is_empty && seat != nullptr && seat->has_started()) ports_.has_lost_data();
+  if (is_empty && seat != roster.seats().end() && seat->has_started()) ports_.has_lost_data();
 }
 
 void Rosters::adopt(membership::Roster roster) {
@@ -158,14 +152,7 @@ void Rosters::list_peers() {
     const bool is_needed = !peers.contains(node) || !group_->identity();
     if (is_needed && !pinned_.contains(node)) peers[node] = sender.address;
   }
-  const std::map<NodeId, Address> before = std::exchange(peers_, peers);
-  if (before == peers) return;
-  if (ports_.listed) return ports_.listed(peers);
-  for (const auto& [node, address] : before) {
-    if (!peers.contains(node) && !pinned_.contains(node) && node != self_)
-      ports_.move_peer(node, std::nullopt);
-  }
-  for (const auto& [node, address] : peers) ports_.move_peer(node, address);
+  if (std::exchange(peers_, peers) != peers) ports_.listed(peers);
 }
 
 }  // namespace plumbline::process

@@ -3,18 +3,17 @@
 #include <algorithm>
 
 #include "nodes/base/base64.h"
+#include "nodes/base/lower_case.h"
 #include "nodes/service/access/rights.h"
 
 namespace plumbline::controller {
 
 Bytes caller_in(const http2::Metadata& headers) {
-  constexpr BytesView kScheme = "bearer";
   const std::string* const header = http2::find(headers, "authorization");
   if (header == nullptr) return {};
   const BytesView scheme = BytesView(*header).substr(0, header->find(' '));
   const std::size_t secret = header->find_first_not_of(' ', scheme.size());
-  const auto in_any_case = [](char sent, char lower) { return (sent | ' ') == lower; };
-  if (secret == header->npos || !std::ranges::equal(scheme, kScheme, in_any_case)) return {};
+  if (secret == header->npos || lower_case(scheme) != "bearer") return {};
   return access::digest_of(BytesView(*header).substr(secret));
 }
 

@@ -25,7 +25,6 @@ constexpr char kVersion = 1;
 constexpr std::size_t kHeadBytes = 3;
 
 struct Parsed {
-  std::size_t txn_operations_max = SIZE_MAX;
   Review review;
   std::int64_t compaction = 0;  // of Method::kCompact: the revision
   mvcc::Operation operation;    // of all others
@@ -74,48 +73,35 @@ std::uint64_t keys_max_of(const mvcc::Operation& operation) {
   return keys;
 }
 
-// False when the bytes are no such message.
 template <class Message>
-bool parse_operation(BytesView bytes, Parsed& parsed) {
-  Message message;
-  if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return false;
-  set_level(message, parsed.review);
-  if (parsed.review.read_only) parsed.reading = reading_of(bytes);
-  parsed.operation = {etcd::from_wire(std::move(message))};
+Parsed parse_operation(const Request& request, std::size_t txn_operations_max) {
+  std::optional<Message> message = message_in<Message>(request);
+  if (!message) return {{.refusal = http2::malformed_request()}};
+  Parsed parsed;
+  set_level(*message, parsed.review);
+  if (parsed.review.read_only) parsed.reading = reading_of(request.message);
+  parsed.operation = {etcd::from_wire(std::move(*message))};
   parsed.review.keys_max = keys_max_of(parsed.operation);
-  if (const auto refusal = mvcc::validate(parsed.operation, parsed.txn_operations_max)) {
+  if (const auto refusal = mvcc::validate(parsed.operation, txn_operations_max)) {
     parsed.review.refusal = grpc_status(*refusal);
   }
-  return true;
+  return parsed;
 }
 
-bool parse_compaction(BytesView bytes, Parsed& parsed) {
-  pb::CompactionRequest message;
-  if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return false;
-  parsed.compaction = message.revision();
-  return true;
-}
-
-bool parse(const Request& request, Parsed& parsed) {
+Parsed parse(const Request& request, std::size_t operations_max = SIZE_MAX) {
   switch (request.method) {
-    case Method::kRange: return parse_operation<pb::RangeRequest>(request.message, parsed);
-    case Method::kPut: return parse_operation<pb::PutRequest>(request.message, parsed);
+    case Method::kRange: return parse_operation<pb::RangeRequest>(request, operations_max);
+    case Method::kPut: return parse_operation<pb::PutRequest>(request, operations_max);
     case Method::kDeleteRange:
-      return parse_operation<pb::DeleteRangeRequest>(request.message, parsed);
-    case Method::kTxn: return parse_operation<pb::TxnRequest>(request.message, parsed);
-    case Method::kCompact: return parse_compaction(request.message, parsed);
+      return parse_operation<pb::DeleteRangeRequest>(request, operations_max);
+    case Method::kTxn: return parse_operation<pb::TxnRequest>(request, operations_max);
+    case Method::kCompact:
+      if (const auto message = message_in<pb::CompactionRequest>(request))
+        return {.compaction = message->revision()};
+      break;
     default: break;
   }
-  return false;
-}
-
-Parsed parse(const Request& request, std::size_t txn_operations_max = SIZE_MAX) {
-  Parsed parsed;
-  parsed.txn_operations_max = txn_operations_max;
-  if (!parse(request, parsed)) {
-    parsed.review.refusal = http2::malformed_request();
-  }
-  return parsed;
+  return {{.refusal = http2::malformed_request()}};
 }
 
 template <class Message, class Response>
@@ -218,21 +204,16 @@ std::optional<mvcc::Operation> operation_of(const Request& request) {
 }
 
 std::optional<Bytes> key_put_by(const Request& request) {
-  pb::PutRequest put;
-  const BytesView bytes = request.message;
-  const bool is_put = request.method == Method::kPut &&
-                      put.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
-  return is_put ? std::optional(std::move(*put.mutable_key())) : std::nullopt;
+  auto put = request.method == Method::kPut ? message_in<pb::PutRequest>(request) : std::nullopt;
+  return put ? std::optional(std::move(*put->mutable_key())) : std::nullopt;
 }
 
 std::optional<Bytes> present_key_read_by(BytesView request) {
   const std::optional<Request> read = decode(request);
-  pb::RangeRequest range;
-  const bool is_get =
-      read && read->method == Method::kRange &&
-      range.ParseFromArray(read->message.data(), static_cast<int>(read->message.size())) &&
-      range.range_end().empty() && range.revision() <= 0;
-  return is_get ? std::optional(std::move(*range.mutable_key())) : std::nullopt;
+  if (!read || read->method != Method::kRange) return std::nullopt;
+  auto range = message_in<pb::RangeRequest>(*read);
+  const bool is_get = range && range->range_end().empty() && range->revision() <= 0;
+  return is_get ? std::optional(std::move(*range->mutable_key())) : std::nullopt;
 }
 
 machine::Answer refused(const mvcc::Store& store, mvcc::Refusal refusal) {

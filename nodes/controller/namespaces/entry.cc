@@ -13,9 +13,10 @@ namespace {
 
 constexpr std::array<std::string_view, 5> kNames = {"string", "int", "double", "bool", "bytes"};
 
-void skip_digits(std::string_view& text) {
-  const std::size_t end = text.find_first_not_of("0123456789");
-  text.remove_prefix(std::min(end, text.size()));
+bool skip_digits(std::string_view& text) {
+  const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+  text.remove_prefix(digits);
+  return digits != 0;
 }
 
 bool skip_one_of(std::string_view& text, std::string_view choices) {
@@ -28,20 +29,12 @@ bool skip_one_of(std::string_view& text, std::string_view choices) {
 bool is_floating_point(std::string_view text) {
   skip_one_of(text, "+-");
   if (text == "inf" || text == "nan") return true;
-  const std::size_t all = text.size();
-  skip_digits(text);
-  std::size_t digits = all - text.size();
-  if (skip_one_of(text, ".")) {
-    const std::size_t rest = text.size();
-    skip_digits(text);
-    digits += rest - text.size();
-  }
-  if (digits == 0) return false;
+  const bool has_whole = skip_digits(text);
+  const bool has_fraction = skip_one_of(text, ".") && skip_digits(text);
+  if (!has_whole && !has_fraction) return false;
   if (!skip_one_of(text, "eE")) return text.empty();
   skip_one_of(text, "+-");
-  const bool has_exponent = !text.empty();
-  skip_digits(text);
-  return has_exponent && text.empty();
+  return skip_digits(text) && text.empty();
 }
 
 }  // namespace

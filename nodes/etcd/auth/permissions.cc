@@ -26,11 +26,11 @@ class PermissionCheck {
 
   bool permits(const Request& request) {
     switch (request.method) {
-      case Method::kRange: return permits_message<pb::RangeRequest>(request.message);
-      case Method::kPut: return permits_message<pb::PutRequest>(request.message);
-      case Method::kDeleteRange: return permits_message<pb::DeleteRangeRequest>(request.message);
-      case Method::kTxn: return permits_message<pb::TxnRequest>(request.message);
-      case Method::kLeaseRevoke: return permits_message<pb::LeaseRevokeRequest>(request.message);
+      case Method::kRange: return permits_message<pb::RangeRequest>(request);
+      case Method::kPut: return permits_message<pb::PutRequest>(request);
+      case Method::kDeleteRange: return permits_message<pb::DeleteRangeRequest>(request);
+      case Method::kTxn: return permits_message<pb::TxnRequest>(request);
+      case Method::kLeaseRevoke: return permits_message<pb::LeaseRevokeRequest>(request);
       case Method::kMapRead: return may(Right::kRead, {Bytes(request.message), {}});
       default: break;
     }
@@ -65,9 +65,9 @@ class PermissionCheck {
   }
 
   template <class Message>
-  bool permits_message(BytesView bytes) {
-    Message message;
-    return message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) && permits(message);
+  bool permits_message(const Request& request) {
+    const std::optional<Message> message = message_in<Message>(request);
+    return message && permits(*message);
   }
   template <class List>
   bool permits_all(const List& list) {

@@ -11,6 +11,7 @@
 #include "network/http1/departure.h"
 #include "network/http2/parts.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/quote_json.h"
 #include "nodes/etcd/gateway/from_json.h"
 #include "nodes/etcd/gateway/heartbeat.h"
 #include "nodes/etcd/gateway/json_stream.h"
@@ -64,7 +65,7 @@ GrpcStatus unreadable() {
 
 http1::Response failure(const GrpcStatus& status) {
   const auto code = static_cast<std::size_t>(status.code);
-  const Bytes text = quote(status.message);
+  const Bytes text = quote_json(status.message);
   return {.status = kHttpStatuses.at(code).number,
           .content_type = kJson,
           .body = R"({"error":)" + text + R"(,"message":)" + text + R"(,"code":)" +
@@ -75,8 +76,8 @@ Bytes failure_line(const GrpcStatus& status) {
   const auto code = static_cast<std::size_t>(status.code);
   const HttpStatus& http = kHttpStatuses.at(code);
   return R"({"error":{"grpc_code":)" + std::to_string(code) + R"(,"http_code":)" +
-         std::to_string(http.number) + R"(,"message":)" + quote(status.message) +
-         R"(,"http_status":)" + quote(http.text) + "}}\n";
+         std::to_string(http.number) + R"(,"message":)" + quote_json(status.message) +
+         R"(,"http_status":)" + quote_json(http.text) + "}}\n";
 }
 
 http2::CallOptions options_of(const http1::Request& request, Instant now) {

@@ -15,7 +15,7 @@ constexpr std::size_t kJsonPieceBytes = 16 << 10;
 
 Bytes text_of_enum(const Type& type, std::uint64_t number) {
   for (const auto& [name, value] : type.values) {
-    if (value == number) return quote(name);
+    if (value == number) return quote_json(name);
   }
   return std::to_string(static_cast<std::int32_t>(number));
 }
@@ -112,7 +112,7 @@ void append_scalar(Bytes& json, const Field& field, const Piece& piece) {
   switch (field.kind) {
     case Field::Kind::kMessage: PLUMB_ASSERT(false, "a message is no scalar"); break;
     case Field::Kind::kBytes: append_quoted(encode_base64(piece.bytes)); break;
-    case Field::Kind::kString: json += quote(piece.bytes); break;
+    case Field::Kind::kString: json += quote_json(piece.bytes); break;
     case Field::Kind::kEnum: json += text_of_enum(*field.type, piece.number); break;
     case Field::Kind::kBool: json += piece.number != 0 ? "true" : "false"; break;
     case Field::Kind::kUint32: json += std::to_string(piece.number); break;
@@ -131,17 +131,7 @@ void JsonWriter::append_base64(Bytes& json) {
 }
 
 bool append_json(Bytes& json, const Type& type, BytesView message) {
-  return append_json(json, type, message, nullptr);
+  return JsonWriter(type, message).append(json, SIZE_MAX);
 }
-
-bool append_json(Bytes& json, const Type& type, BytesView message, const TakeJson& take) {
-  for (JsonWriter writer(type, message); writer.append(json, take ? kJsonPieceBytes : SIZE_MAX);) {
-    if (writer.is_done()) return true;
-    if (!take(std::exchange(json, {}))) break;
-  }
-  return false;
-}
-
-Bytes quote(BytesView text) { return quote_json(text); }
 
 }  // namespace plumbline::gateway

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 #include <list>
 #include <optional>
 
@@ -15,10 +14,6 @@ namespace plumbline::gateway {
 // if they are zero; numbers of 64 bits are strings, bytes are Base64, and enums are names. False
 // when the bytes are no message.
 bool append_json(Bytes& json, const Type& type, BytesView message);
-// The same in pieces: whenever `json` has some KiB, it goes to `take` and is emptied. Also false
-// when `take` is.
-using TakeJson = std::function<bool(BytesView)>;
-bool append_json(Bytes& json, const Type& type, BytesView message, const TakeJson& take);
 
 // The same for a caller that asks for each piece, and so can have it made on a worker.
 class JsonWriter {
@@ -51,8 +46,5 @@ class JsonWriter {
 
 // Appends one value of the field. REQUIRES: it is no message.
 void append_scalar(Bytes& json, const Field& field, const Piece& piece);
-
-// As a string of JSON. Bytes that are no UTF-8 are replaced.
-Bytes quote(BytesView text);
 
 }  // namespace plumbline::gateway

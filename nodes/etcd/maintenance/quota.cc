@@ -62,11 +62,10 @@ void Quota::raise(Yield& yield, Instant deadline) {
   const bool raised = executor_.execute(yield, command, deadline).how == replica::Ended::kDone;
   if (!is_first) return;
   is_raising_ = false;
-  if (!raised || !group_.options().notice) return;
-  group_.options().notice(
-      {Notice::Level::kWarning,
-       "has raised the alarm NOSPACE: its data has reached the quota of " + std::to_string(bytes_) +
-           " bytes; delete keys, compact, defragment, and run `etcdctl alarm disarm`"});
+  if (!raised) return;
+  group_.notice("has raised the alarm NOSPACE: its data has reached the quota of " +
+                std::to_string(bytes_) +
+                " bytes; delete keys, compact, defragment, and run `etcdctl alarm disarm`");
 }
 
 }  // namespace plumbline::etcd

@@ -106,7 +106,7 @@ LoadedEngine load_image(World& world, const storage::EngineOptions& options,
                         machine::Snapshot& image) {
   LoadedEngine loaded =
       storage::Engine::load(Yield::never(), world, Node::kDirectory, image, options);
-  if (loaded && !DiskMachine::applied_in(**loaded).value_or(LogIndex()))
+  if (loaded && !DiskMachine::applied_in(EngineBackend(**loaded)).value_or(LogIndex()))
     loaded = Error{Errc::kCorrupt, "it has no MVCC store", true};
   if (!loaded && loaded.error().code == Errc::kCorrupt) {
     return Error{Errc::kInvalid, "it is no snapshot that this version of plumbd can read (" +
@@ -152,7 +152,7 @@ Result<LoadedBackup> load_records(World& world, const Options& options,
   if (!loaded) return loaded.error();
   storage::Engine& engine = **loaded;
   EngineBackend backend(engine);
-  const LogIndex applied = DiskMachine::applied_in(engine).value_or(LogIndex());
+  const LogIndex applied = DiskMachine::applied_in(backend).value_or(LogIndex());
   const Revision saved = mvcc::Store(backend).revision();
   // For the answers before the first command.
   Members().set_cluster_id(backup.fingerprint, backend);

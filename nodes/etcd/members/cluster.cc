@@ -56,14 +56,13 @@ membership::Change change_by(const pb::MemberPromoteRequest& request) {
 
 // Scripts that start etcd wait for these words.
 void report_publication(const replica::Group& group, const pb::Member& self) {
-  const replica::ReplicaOptions& options = group.options();
-  if (!options.notice) return;
   std::string urls;
   for (const std::string& url : self.clienturls()) urls += (urls.empty() ? "" : " ") + url;
-  options.notice({Notice::Level::kInfo, "has enabled capabilities for version 3.6"});
-  options.notice({Notice::Level::kInfo, "has published {Name:" + self.name() + " ClientURLs:[" +
-                                            urls + "]} to cluster " + hex16(cluster_id_of(group))});
-  options.notice({Notice::Level::kInfo, "is ready to serve client requests"});
+  group.notice("has enabled capabilities for version 3.6", Notice::Level::kInfo);
+  group.notice("has published {Name:" + self.name() + " ClientURLs:[" + urls + "]} to cluster " +
+                   hex16(cluster_id_of(group)),
+               Notice::Level::kInfo);
+  group.notice("is ready to serve client requests", Notice::Level::kInfo);
 }
 
 }  // namespace

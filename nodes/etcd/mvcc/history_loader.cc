@@ -15,8 +15,7 @@ void HistoryLoader::compact(Revision revision) {
 }
 
 bool HistoryLoader::follows_last(Position at) const {
-  if (number_of(at.revision) <= store_.compacted())
-    return at.revision && std::pair(at.revision, at.sub) > std::pair(last_.revision, last_.sub);
+  if (number_of(at.revision) <= store_.compacted()) return at.revision && at > last_;
   if (last_ && at.revision == last_.revision) return at.sub == last_.sub + 1;
   return at.revision == revision().next() && at.sub == 0;
 }

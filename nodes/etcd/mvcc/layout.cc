@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "nodes/base/assert.h"
+#include "nodes/base/big_endian.h"
 #include "nodes/base/little_endian.h"
 
 namespace plumbline::mvcc {
@@ -22,13 +23,15 @@ void append_ordered(Bytes& into, std::uint32_t number) {
   append_number(into, __builtin_bswap32(number));
 }
 Position ordered_position_at(BytesView bytes, std::size_t at) {
-  return {Revision(__builtin_bswap64(number_at<std::uint64_t>(bytes, at))),
+  return {Revision(big_endian_at(bytes, at)),
           __builtin_bswap32(number_at<std::uint32_t>(bytes, at + 8))};
 }
 
+}  // namespace
+
 // A zero byte of the key becomes 00 FF, and 00 00 ends it: no key is then a prefix of another, and
 // their order is that of the keys.
-Bytes group_key(BytesView key) {
+Bytes first_version_key(BytesView key) {
   const BytesView head = key.substr(0, key.find('\0'));
   const BytesView rest = key.substr(head.size());
   Bytes group(1, kVersions);
@@ -45,12 +48,8 @@ Bytes group_key(BytesView key) {
   return group;
 }
 
-}  // namespace
-
-Bytes first_version_key(BytesView key) { return group_key(key); }
-
 Bytes version_key(BytesView key, Position at) {
-  Bytes bytes = group_key(key);
+  Bytes bytes = first_version_key(key);
   append_position(bytes, at);
   return bytes;
 }
@@ -61,14 +60,14 @@ void append_position(Bytes& group, Position at) {
 }
 
 Span versions_in(const KeyRange& keys) {
-  Span span{group_key(keys.key), {}};
+  Span span{first_version_key(keys.key), {}};
   if (keys.endless()) {
     span.end = Bytes(1, kAfterVersions);
   } else if (keys.single()) {
     span.end = span.begin;
     span.end.back() = '\x01';
   } else {
-    span.end = group_key(keys.end);
+    span.end = first_version_key(keys.end);
   }
   return span;
 }
@@ -145,20 +144,15 @@ Change decode_change(BytesView record) {
 }
 
 Bytes lease_key(LeaseId lease) {
-  Bytes bytes(kLeases);
-  append_ordered(bytes, static_cast<std::uint64_t>(lease.value));
-  return bytes;
+  return Bytes(kLeases) + big_endian(static_cast<std::uint64_t>(lease.value));
 }
 
 LeaseId lease_of(BytesView lease_key) {
-  const auto ordered = number_at<std::uint64_t>(lease_key, kLeases.size());
-  return LeaseId(static_cast<std::int64_t>(__builtin_bswap64(ordered)));
+  return LeaseId(static_cast<std::int64_t>(big_endian_at(lease_key, kLeases.size())));
 }
 
 Bytes attachments_of(LeaseId lease) {
-  Bytes bytes(1, kAttachments);
-  append_ordered(bytes, static_cast<std::uint64_t>(lease.value));
-  return bytes;
+  return kAttachments + big_endian(static_cast<std::uint64_t>(lease.value));
 }
 
 Bytes attachment_key(LeaseId lease, BytesView key) { return attachments_of(lease).append(key); }

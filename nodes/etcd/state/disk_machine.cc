@@ -60,10 +60,6 @@ std::optional<LogIndex> DiskMachine::applied_in(const mvcc::Backend& records) {
   return is_known ? std::optional(LogIndex(number_at<std::uint64_t>(position, 4))) : std::nullopt;
 }
 
-std::optional<LogIndex> DiskMachine::applied_in(storage::Engine& engine) {
-  return applied_in(EngineBackend(engine));
-}
-
 void DiskMachine::put_position(storage::Engine& engine, LogIndex applied, std::uint64_t digest) {
   Bytes position;
   append_number(position, kPositionVersion);

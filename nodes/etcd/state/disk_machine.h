@@ -73,7 +73,6 @@ class DiskMachine final : public Machine {
   // The last entry whose effects the records have. Nothing: they are not of a store that this
   // version can continue with.
   static std::optional<LogIndex> applied_in(const mvcc::Backend& records);
-  static std::optional<LogIndex> applied_in(storage::Engine& engine);
   static void put_position(storage::Engine& engine, LogIndex applied, std::uint64_t digest);
 
  private:

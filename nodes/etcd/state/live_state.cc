@@ -82,13 +82,15 @@ LiveState::Change LiveState::read_change(const mvcc::Store& store, const mvcc::B
   for (Revision at = before.next(); at <= change.revision; at = at.next()) {
     watch::Page page;
     if (is_watched) {
+      ChangeIndex index;
       page = read_events(
           backend, store.compacted(),
           {.selection = {.keys = every_key, .previous = true},
            .from = {at, 0},
            .until = at,
            .bytes = marks::unusual("watch.revision_not_shared") ? 1 : kSharedRevisionBytes,
-           .splits_revisions = true});
+           .splits_revisions = true},
+          index);
     }
     change.is_in_history = page.events.empty() || page.ends_within_revision();
     if (change.is_in_history && is_watched) change.keys_in_history = keys_changed_from(backend, at);

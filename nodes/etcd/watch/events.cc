@@ -80,12 +80,6 @@ watch::Event event_of(mvcc::KeyValue&& kv, std::optional<mvcc::KeyValue>&& befor
 }  // namespace
 
 watch::Page read_events(const mvcc::Backend& backend, std::int64_t compacted,
-                        const watch::Reading& reading) {
-  ChangeIndex index;
-  return read_events(backend, compacted, reading, index);
-}
-
-watch::Page read_events(const mvcc::Backend& backend, std::int64_t compacted,
                         const watch::Reading& reading, ChangeIndex& index) {
   watch::PageBuilder page(reading);
   Shortcuts shortcuts(backend, compacted, reading, index);

@@ -9,10 +9,7 @@
 namespace plumbline::etcd {
 
 // Reads events from the history of a store, as etcd's messages. `compacted` is the store's first
-// revision. REQUIRES: it is not later than reading.from.
-watch::Page read_events(const mvcc::Backend& backend, std::int64_t compacted,
-                        const watch::Reading& reading);
-// The same for one of several watchers, which share the index.
+// revision. REQUIRES: it is not later than reading.from. Several watchers may share the index.
 watch::Page read_events(const mvcc::Backend& backend, std::int64_t compacted,
                         const watch::Reading& reading, ChangeIndex& index);
 

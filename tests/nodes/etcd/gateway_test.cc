@@ -49,13 +49,13 @@ TEST(GatewayJson, IsTheSameInPieces) {
   const gateway::Type& type = gateway::type_named("etcdserverpb.RangeResponse");
   const Bytes message = gateway::messages_from_json(type, json)->front();
   Bytes pieces;
-  Bytes rest;
-  EXPECT_TRUE(gateway::append_json(rest, type, message, [&](BytesView piece) {
+  for (gateway::JsonWriter writer(type, message); !writer.is_done();) {
+    Bytes piece;
+    ASSERT_TRUE(writer.append(piece, 16 << 10));
+    EXPECT_LT(piece.size(), 40'000U);
     pieces += piece;
-    return piece.size() < 40'000;
-  }));
-  EXPECT_LT(rest.size(), 40'000U);
-  EXPECT_EQ(pieces + rest, json);
+  }
+  EXPECT_EQ(pieces, json);
 }
 
 TEST(GatewayJson, IsTheSameWhereverTheMessageIsCut) {

@@ -7,6 +7,7 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/quote_json.h"
 #include "nodes/etcd/gateway/from_json.h"
 #include "nodes/etcd/gateway/routes.h"
 #include "nodes/etcd/gateway/to_json.h"
@@ -35,9 +36,9 @@ Bytes spell_number(const gateway::Field& field, std::uint64_t number, std::uint6
   Bytes digits = field.kind == Kind::kUint64 ? std::to_string(number)
                                              : std::to_string(static_cast<std::int64_t>(number));
   if ((style & kBareNumbers) != 0) return digits;
-  if (field.kind != Kind::kEnum) return gateway::quote(digits);
+  if (field.kind != Kind::kEnum) return quote_json(digits);
   for (const auto& [name, value] : field.type->values) {
-    if (value == number) return gateway::quote(name);
+    if (value == number) return quote_json(name);
   }
   return digits;
 }
@@ -47,7 +48,7 @@ std::optional<Bytes> spell_value(const gateway::Field& field, const gateway::Pie
   using Kind = gateway::Field::Kind;
   if (field.kind == Kind::kMessage) return spell_message(*field.type, piece.bytes, style);
   if (field.kind == Kind::kBytes) return '"' + encode_base64(piece.bytes) + '"';
-  if (field.kind == Kind::kString) return gateway::quote(piece.bytes);
+  if (field.kind == Kind::kString) return quote_json(piece.bytes);
   if (piece.bytes.empty()) return spell_number(field, piece.number, style);
   // Only the filters of a watch are packed, and each has one byte.
   Bytes list;
@@ -72,7 +73,7 @@ std::optional<Bytes> spell_message(const gateway::Type& type, BytesView message,
     }
     if (values.empty()) continue;
     json += json.empty() ? "" : ",";
-    json += gateway::quote((style & kCamelCase) != 0 ? field.camel_name : field.name) + ":";
+    json += quote_json((style & kCamelCase) != 0 ? field.camel_name : field.name) + ":";
     json += field.is_repeated ? "[" + values + "]" : values;
   }
   return "{" + json + "}";

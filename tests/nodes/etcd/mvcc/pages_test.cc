@@ -157,7 +157,8 @@ TEST_F(Pages, OfEventsPassFewChangesOfOtherKeys) {
     watch::Reading reading{{keys}, {Revision(2)}, store_.revision(), 1 << 20};
     std::size_t events = 0;
     while (reading.from.revision <= reading.until) {
-      const watch::Page page = etcd::read_events(backend_, -1, reading);
+      etcd::ChangeIndex index;
+      const watch::Page page = etcd::read_events(backend_, -1, reading, index);
       EXPECT_FALSE(page.ends_within_revision());
       events += page.events.size();
       reading.from = page.next;

@@ -22,7 +22,7 @@ int open_tun() { return ::open("/dev/net/tun", O_RDWR | O_NONBLOCK | O_CLOEXEC);
 
 }  // namespace
 
-bool DelayLine::is_possible() { return Handle(open_tun()).get() >= 0; }
+bool DelayLine::is_possible() { return Descriptor(open_tun()).get() >= 0; }
 
 Status DelayLine::connect(NodeId node, const Namespaces& host) {
   const int file = open_tun();
@@ -32,7 +32,7 @@ Status DelayLine::connect(NodeId node, const Namespaces& host) {
   const std::string name = kDelayDevice;
   name.copy(request.ifr_name, IFNAMSIZ - 1);
   if (::ioctl(file, TUNSETIFF, &request) != 0) {
-    const Handle closed(file);
+    const Descriptor closed(file);
     return system_failure("cannot create a TUN device");
   }
   devices_[node] = std::make_shared<Device>(loop_.context(), file);

@@ -19,8 +19,8 @@ namespace {
 std::vector<std::filesystem::path> matches_on_host(const std::string& root,
                                                    const std::string& pattern) {
   const std::string above = pattern.substr(0, pattern.rfind('/', pattern.find_first_of("*?[\\")));
-  const Handle folder = open_on_host(root, above + "/", O_PATH);
-  const std::string ours = path_of(folder);
+  const Descriptor folder = open_on_host(root, above + "/", O_PATH);
+  const std::string ours = folder.path();
   glob_t found{};
   ::glob((ours + pattern.substr(above.size())).c_str(), 0, nullptr, &found);
   std::vector<std::filesystem::path> paths;
@@ -47,7 +47,7 @@ void ExtraLogs::follow_files(const std::string& root, const std::string& pattern
   constexpr off_t kStepBytesMax = 4 << 20;
   for (const std::filesystem::path& path : matches_on_host(root, pattern)) {
     // The time of access shows whether the server has read a file.
-    const Handle file = open_on_host(root, path, O_RDONLY | O_NOATIME | O_NONBLOCK);
+    const Descriptor file = open_on_host(root, path, O_RDONLY | O_NOATIME | O_NONBLOCK);
     struct stat facts {};
     if (::fstat(file.get(), &facts) != 0 || !S_ISREG(facts.st_mode)) continue;
     off_t& copied = copied_[{facts.st_dev, facts.st_ino}];

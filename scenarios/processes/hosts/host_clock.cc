@@ -27,7 +27,7 @@ Result<std::unique_ptr<HostClock>> HostClock::open(const std::string& prefix) {
   if (!(std::ofstream(library) << wrong_clock_library()).flush() ||
       ::chmod(library.c_str(), 0755) != 0)
     return system_failure("cannot write " + library);
-  const Handle file(::open(prefix.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0));
+  const Descriptor file(::open(prefix.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0));
   if (::fchmod(file.get(), 0666) != 0 || ::ftruncate(file.get(), sizeof(ClockPage)) != 0)
     return system_failure("cannot write " + prefix);
   void* const mapped =

@@ -27,8 +27,8 @@ constexpr const char* kMountOptions = "commit=600,noauto_da_alloc,noinit_itable"
 // No blocks are reserved, so the disk becomes full for root too.
 constexpr const char* kMkfsOptions = "-m 0 -E lazy_journal_init=1,nodiscard";
 
-Handle open_path(const std::filesystem::path& path, int flags) {
-  return Handle(::open(path.c_str(), flags | O_CLOEXEC, 0600));
+Descriptor open_file(const std::filesystem::path& path, int flags) {
+  return Descriptor(::open(path.c_str(), flags | O_CLOEXEC, 0600));
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ Result<std::unique_ptr<LoopDisk>> LoopDisk::open(const std::string& folder,
 Result<std::unique_ptr<LoopDisk>> LoopDisk::open(const std::string& folder,
                                                  std::filesystem::path mount_point, Format format) {
   const std::string path = folder + "/image";
-  const Handle image = open_path(path, O_RDWR | O_CREAT | O_EXCL);
+  const Descriptor image = open_file(path, O_RDWR | O_CREAT | O_EXCL);
   if (image.get() < 0 || ::unlink(path.c_str()) != 0 || ::ftruncate(image.get(), kDiskBytes) != 0)
     return system_failure("cannot create " + path);
   return open(image.get(), std::move(mount_point), std::move(format));
@@ -62,14 +62,14 @@ Result<std::unique_ptr<LoopDisk>> LoopDisk::open(int image, std::filesystem::pat
 LoopDisk::~LoopDisk() { ::umount2(mount_point_.c_str(), MNT_DETACH); }
 
 Status LoopDisk::attach(int image) {
-  const Handle control = open_path("/dev/loop-control", O_RDWR);
+  const Descriptor control = open_file("/dev/loop-control", O_RDWR);
   loop_config config{};
   config.fd = static_cast<std::uint32_t>(image);
   config.info.lo_flags = LO_FLAGS_AUTOCLEAR;
   // Another program may take the free device first.
   do {
     device_ = "/dev/loop" + std::to_string(::ioctl(control.get(), LOOP_CTL_GET_FREE));
-    attached_ = open_path(device_, O_RDWR);
+    attached_ = open_file(device_, O_RDWR);
     if (attached_.get() >= 0 && ::ioctl(attached_.get(), LOOP_CONFIGURE, &config) == 0) return {};
   } while (errno == EBUSY);
   return system_failure("cannot set up " + device_);
@@ -85,7 +85,7 @@ Status LoopDisk::mount() {
 Status LoopDisk::lose_power() {
   if (!std::exchange(has_power_, false)) return {};
   // On a folder that is no longer our mount, the call would shut down another file system.
-  const Handle root = open_path(mount_point_, O_RDONLY);
+  const Descriptor root = open_file(mount_point_, O_RDONLY);
   struct stat folder {};
   struct stat device {};
   const bool is_ours = ::fstat(root.get(), &folder) == 0 &&
@@ -110,7 +110,7 @@ Status LoopDisk::power_on(const std::function<void()>& while_unmounted) {
 Status LoopDisk::set_full(bool is_full) {
   is_full_ = is_full;
   if (!has_power_) return {};
-  const Handle filler = open_path(mount_point_ / "filler", O_RDWR | O_CREAT);
+  const Descriptor filler = open_file(mount_point_ / "filler", O_RDWR | O_CREAT);
   if (filler.get() < 0) return system_failure("cannot open the filler of " + device_);
   for (off_t step = kDiskBytes; is_full && step >= kBlockBytes;) {
     if (::fallocate(filler.get(), 0, ::lseek(filler.get(), 0, SEEK_END), step) != 0) step /= 2;

@@ -5,7 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "scenarios/processes/launch/handle.h"
+#include "nodes/base/result.h"
+#include "sim/linux/descriptors/descriptor.h"
 
 namespace plumbline::harness {
 
@@ -51,7 +52,7 @@ class LoopDisk {
   const std::filesystem::path mount_point_;
   const Format format_;
   std::string device_;
-  Handle attached_{-1};
+  Descriptor attached_;
   bool has_power_ = true;
   bool is_full_ = false;
 };

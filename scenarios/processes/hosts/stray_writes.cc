@@ -31,7 +31,7 @@ void StrayWrites::watch(pid_t holder) {
   const std::string process = "/proc/" + std::to_string(holder);
   root_ = process + "/root";
   if (events_.get() < 0)
-    events_ = Handle(
+    events_ = Descriptor(
         ::fanotify_init(FAN_CLOEXEC | FAN_NONBLOCK, O_RDONLY | O_NONBLOCK | O_NOATIME | O_CLOEXEC));
   if (events_.get() < 0) {
     unwatched_ = {"any folder of the machine (this kernel refuses fanotify)"};
@@ -58,13 +58,12 @@ std::set<std::string> StrayWrites::take_written() {
   for (ssize_t size = sizeof events; size == sizeof events;) {
     size = ::read(events_.get(), events.data(), sizeof events);
     for (ssize_t i = 0; i < size / static_cast<ssize_t>(sizeof events[0]); ++i) {
-      const Handle file(events.at(i).fd);
+      const Descriptor file(events.at(i).fd);
       struct stat facts {};
       if (::fstat(file.get(), &facts) != 0 || !S_ISREG(facts.st_mode) || facts.st_nlink == 0)
         continue;
       std::error_code gone;
-      const std::string path =
-          std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file.get()), gone);
+      const std::string path = std::filesystem::read_symlink(file.path(), gone);
       if (!gone && !is_of_harness(path)) paths.insert(path);
     }
   }

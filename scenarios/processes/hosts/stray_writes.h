@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "scenarios/processes/launch/handle.h"
+#include "sim/linux/descriptors/descriptor.h"
 
 namespace plumbline::harness {
 
@@ -22,7 +22,7 @@ class StrayWrites {
   std::set<std::string> find_mapped() const;
 
  private:
-  Handle events_{-1};
+  Descriptor events_;
   std::string root_;             // under which this process finds the files of the host
   std::set<dev_t> own_devices_;  // which a loss of power reaches
   std::set<std::string> unwatched_;

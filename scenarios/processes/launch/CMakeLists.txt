@@ -1,2 +1,1 @@
-plumbline_room(scenarios_launch DEPS nodes_base real_asio scenarios_cluster sim_descriptors
-  sim_inputs)
+plumbline_room(scenarios_launch DEPS nodes_base scenarios_cluster sim_descriptors sim_inputs)

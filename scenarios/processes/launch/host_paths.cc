@@ -9,8 +9,8 @@
 
 namespace plumbline::harness {
 
-Handle open_on_host(const std::string& root, const std::string& path, int flags) {
-  const Handle top(::open((root + "/").c_str(), O_PATH | O_CLOEXEC));
+Descriptor open_on_host(const std::string& root, const std::string& path, int flags) {
+  const Descriptor top = open_path(root + "/");
   open_how how{
       .flags = static_cast<unsigned>(flags | O_CLOEXEC), .mode = 0, .resolve = RESOLVE_IN_ROOT};
   long found = -1;
@@ -19,7 +19,7 @@ Handle open_on_host(const std::string& root, const std::string& path, int flags)
   } while (found < 0 && errno == EAGAIN);  // after any rename on the machine
   // Linux before 5.6 has only hosts with the root of the machine.
   if (found < 0 && errno == ENOSYS) found = ::open((root + path).c_str(), flags | O_CLOEXEC);
-  return Handle(static_cast<int>(found));
+  return Descriptor(static_cast<int>(found));
 }
 
 }  // namespace plumbline::harness

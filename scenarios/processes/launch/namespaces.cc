@@ -25,7 +25,9 @@ namespace {
 // SYS_pidfd_open, which the archive's old headers lack. It is the same on x86-64 and arm64.
 constexpr long kPidfdOpen = 434;
 
-Handle open_process(pid_t id) { return Handle(static_cast<int>(::syscall(kPidfdOpen, id, 0))); }
+Descriptor open_process(pid_t id) {
+  return Descriptor(static_cast<int>(::syscall(kPidfdOpen, id, 0)));
+}
 
 bool ends_within(int process, int milliseconds) {
   pollfd end{.fd = process, .events = POLLIN, .revents = 0};
@@ -42,13 +44,13 @@ bool ends_within(int process, int milliseconds) {
 }
 
 // Returns the processes that had not ended.
-std::vector<Handle> signal_others(pid_t holder, int number) {
+std::vector<Descriptor> signal_others(pid_t holder, int number) {
   const std::string own = "/proc/" + std::to_string(holder) + "/ns/pid";
-  std::vector<Handle> found;
+  std::vector<Descriptor> found;
   std::error_code gone;
   for (const auto& entry : std::filesystem::directory_iterator("/proc", gone)) {
     const pid_t id = parse_number<pid_t>(entry.path().filename().string()).value_or(holder);
-    Handle process = open_process(id);
+    Descriptor process = open_process(id);
     if (id == holder || !std::filesystem::equivalent(entry.path() / "ns/pid", own, gone)) continue;
     if (ends_within(process.get(), 0)) continue;
     if (::syscall(SYS_pidfd_send_signal, process.get(), number, nullptr, 0) == 0)
@@ -58,8 +60,8 @@ std::vector<Handle> signal_others(pid_t holder, int number) {
 }
 
 Status run_shell(const std::string& script, int namespaces, bool is_on_host) {
-  const Handle memory(::memfd_create("output", MFD_CLOEXEC));
-  const std::string output = "/proc/self/fd/" + std::to_string(memory.get());
+  const Descriptor memory(::memfd_create("output", MFD_CLOEXEC));
+  const std::string output = memory.path();
   const auto shell =
       ChildProcess::start({.program = "/bin/sh",
                            .arguments = {"-ec", "PATH=$PATH:/usr/sbin:/sbin\n" + script},
@@ -123,7 +125,7 @@ Result<std::unique_ptr<Namespaces>> Namespaces::open_host() {
 }
 
 Result<std::unique_ptr<Namespaces>> Namespaces::open_with(long further_flags) {
-  const Handle harness = open_process(::getpid());
+  const Descriptor harness = open_process(::getpid());
   const long flags = CLONE_NEWPID | CLONE_NEWIPC | further_flags;
   const long id = harness.get() < 0 ? -1 : ::syscall(SYS_clone, flags | SIGCHLD, 0, 0, 0, 0);
   if (id < 0) return system_failure("cannot create namespaces");
@@ -145,9 +147,9 @@ void Namespaces::signal_all(int number) const { signal_others(holder_, number); 
 // A process may have forked meanwhile.
 void Namespaces::kill_all() const {
   for (;;) {
-    const std::vector<Handle> killed = signal_others(holder_, SIGKILL);
+    const std::vector<Descriptor> killed = signal_others(holder_, SIGKILL);
     if (killed.empty()) return;
-    for (const Handle& process : killed) ends_within(process.get(), -1);
+    for (const Descriptor& process : killed) ends_within(process.get(), -1);
   }
 }
 

@@ -6,7 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/processes/launch/handle.h"
+#include "nodes/base/result.h"
+#include "sim/linux/descriptors/descriptor.h"
 
 namespace plumbline::harness {
 
@@ -46,7 +47,7 @@ class Namespaces {
   static Result<std::unique_ptr<Namespaces>> open_with(long further_flags);
 
   pid_t holder_;
-  Handle descriptor_;
+  Descriptor descriptor_;
 };
 
 }  // namespace plumbline::harness

@@ -1,2 +1,2 @@
-plumbline_room(scenarios_script DEPS scenarios_assertions scenarios_failures scenarios_launch
-  scenarios_run sim_records)
+plumbline_room(scenarios_script DEPS real_asio scenarios_assertions scenarios_failures
+  scenarios_launch scenarios_run sim_records)

@@ -15,11 +15,11 @@ Result<std::unique_ptr<ClientPipes>> ClientPipes::open(real::EventLoop& loop,
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return system_failure("cannot open a pipe");
   std::unique_ptr<ClientPipes> pipes(new ClientPipes(loop, ends[0]));
-  Handle its_output(ends[1]);
+  Descriptor its_output(ends[1]);
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return system_failure("cannot open a pipe");
-  pipes->ends_ =
-      std::make_shared<std::pair<Handle, Handle>>(Handle(ends[0]), std::move(its_output));
-  pipes->input_ = Handle(ends[1]);
+  pipes->ends_ = std::make_shared<std::pair<Descriptor, Descriptor>>(Descriptor(ends[0]),
+                                                                     std::move(its_output));
+  pipes->input_ = Descriptor(ends[1]);
   for (const int ours : {pipes->input_.get(), pipes->output_.native_handle()}) {
     ::fcntl(ours, F_SETFL, O_NONBLOCK);
     ::fchmod(ours, 0666);  // a client may open /dev/stdin as another user

@@ -21,7 +21,7 @@ class ClientPipes {
   // REQUIRES: the line fits into a pipe.
   void send(const std::string& line);
   bool has_read_all() const;
-  void close_input() { input_ = Handle(-1); }
+  void close_input() { input_ = Descriptor(); }
   // Waits until `deadline` for whole lines. It also returns more than a line may have.
   std::optional<std::string> receive(Yield& yield, Tasks& tasks, Instant deadline);
   // What has arrived of the next line.
@@ -30,9 +30,9 @@ class ClientPipes {
  private:
   ClientPipes(real::EventLoop& loop, int output) : output_(loop.context(), output) {}
 
-  Handle input_{-1};
+  Descriptor input_;
   // Its input and output. They stay open here, so that a write never meets a closed pipe.
-  std::shared_ptr<std::pair<Handle, Handle>> ends_;
+  std::shared_ptr<std::pair<Descriptor, Descriptor>> ends_;
   boost::asio::posix::stream_descriptor output_;
   std::string received_;
 };

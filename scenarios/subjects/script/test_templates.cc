@@ -49,9 +49,9 @@ struct HostFile {
 };
 
 HostFile look_at(const std::string& root, const std::string& path) {
-  const Handle found = open_on_host(root, path, O_PATH);
+  const Descriptor found = open_on_host(root, path, O_PATH);
   if (found.get() < 0) return {};
-  const std::string ours = path_of(found);
+  const std::string ours = found.path();
   std::error_code ignored;
   HostFile file{std::filesystem::status(ours, ignored)};
   if (is_regular_file(file.status)) {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "sim/linux/debug/elf_core.h"
+#include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/protocol/core_notes.h"
-#include "sim/linux/supervisor/descriptor.h"
 #include "sim/linux/threads/program.h"
 
 namespace plumbline::supervisor {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/linux/supervisor/descriptor.h"
+#include "sim/linux/descriptors/descriptor.h"
 
 namespace plumbline::supervisor {
 

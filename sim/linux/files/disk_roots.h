@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/images/file_table.h"
-#include "sim/linux/supervisor/descriptor.h"
 
 namespace plumbline::supervisor {
 

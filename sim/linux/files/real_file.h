@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/protocol/file_notes.h"
-#include "sim/linux/supervisor/descriptor.h"
 #include "sim/linux/threads/program.h"
 
 // The real files behind those of the hosts, and what the supervisor remembers about them.

@@ -17,6 +17,7 @@
 #include <system_error>
 
 #include "nodes/base/json/json.h"
+#include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/descriptors/exec_words.h"
 #include "sim/linux/images/file_tree.h"
 
@@ -57,25 +58,24 @@ class Workplace {
   explicit Workplace(const fs::path& result)
       : folder(result.string() + ".work"),
         lock_(::open((result.string() + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644)) {
-    require_of_cache(lock_ >= 0 && TEMP_FAILURE_RETRY(::flock(lock_, LOCK_EX)) == 0, result);
+    require_of_cache(lock_.get() >= 0 && TEMP_FAILURE_RETRY(::flock(lock_.get(), LOCK_EX)) == 0,
+                     result);
     fs::remove_all(folder);
     fs::create_directory(folder);
     // A user namespace can copy only the files of its own group.
     fs::permissions(folder, fs::perms::owner_all);
   }
-  Workplace(const Workplace&) = delete;
   ~Workplace() {
     std::error_code ignored;
     fs::remove_all(folder, ignored);
-    ::close(lock_);
   }
 
-  void sync() const { require_of_cache(::syncfs(lock_) == 0, folder); }
+  void sync() const { require_of_cache(::syncfs(lock_.get()) == 0, folder); }
 
   const fs::path folder;
 
  private:
-  int lock_;
+  Descriptor lock_;
 };
 
 std::string member_name(const fs::path& path) { return ("/" / path).lexically_normal(); }

@@ -1,1 +1,1 @@
-plumbline_room(sim_inputs DEPS nodes_base)
+plumbline_room(sim_inputs DEPS nodes_base sim_descriptors)

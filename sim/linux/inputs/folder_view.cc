@@ -1,6 +1,5 @@
 #include "sim/linux/inputs/folder_view.h"
 
-#include <fcntl.h>
 #include <sys/mount.h>
 #include <unistd.h>
 
@@ -10,6 +9,7 @@
 #include <fstream>
 #include <string_view>
 
+#include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/inputs/mounts.h"
 
 namespace plumbline::inputs {
@@ -21,19 +21,6 @@ bool continues_name(char c) {
   return std::isalnum(c & 0xff) != 0 || (c & 0x80) != 0 ||
          std::string_view("._-+@~").find(c) != std::string_view::npos;
 }
-
-// A path that leads to the folder even after a mount has hidden it.
-class HeldFolder {
- public:
-  explicit HeldFolder(const fs::path& path) : file_(::open(path.c_str(), O_PATH | O_CLOEXEC)) {}
-  HeldFolder(const HeldFolder&) = delete;
-  ~HeldFolder() { ::close(file_); }
-
-  fs::path path() const { return "/proc/self/fd/" + std::to_string(file_); }
-
- private:
-  int file_;
-};
 
 bool mount_at(const fs::path& from, const fs::path& to, unsigned long flags) {
   return ::mount(from.c_str(), to.c_str(), nullptr, flags, nullptr) == 0;
@@ -105,7 +92,7 @@ bool add_folder_in_memory(const fs::path& path, const fs::path& workplace) {
   std::error_code error;
   fs::path above = path;
   while (!fs::is_directory(above, error)) above = above.parent_path();
-  const HeldFolder original(above);
+  const Descriptor original = open_path(above);
   // While it is unbindable, it does not appear within its own entries.
   if (::mount("tmpfs", workplace.c_str(), "tmpfs", 0, "mode=755") != 0 ||
       !mount_at("", workplace, MS_UNBINDABLE) || ::chdir(workplace.c_str()) != 0)
@@ -117,7 +104,7 @@ bool add_folder_in_memory(const fs::path& path, const fs::path& workplace) {
 }
 
 bool mount_view(const FolderView& view) {
-  const HeldFolder real(view.real);
+  const Descriptor real = open_path(view.real);
   std::error_code error;
   return (fs::is_directory(view.shown, error) || add_folder_in_memory(view.shown, view.real)) &&
          mount_at(real.path(), view.shown, MS_BIND | MS_REC);

@@ -17,6 +17,7 @@
 #include <map>
 #include <utility>
 
+#include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/inputs/whole_file.h"
 
 namespace plumbline::inputs {
@@ -93,23 +94,21 @@ bool restrict_by_landlock(const std::string& writable) {
   const std::uint64_t changes = kLandlockWriteFile | kLandlockMakeAndRemove |
                                 (version >= 2 ? kLandlockRefer : 0) |
                                 (version >= 3 ? kLandlockTruncate : 0);
-  const long rules = ::syscall(kLandlockCreateRuleset, &changes, sizeof changes, 0);
-  if (rules < 0) return false;
+  const Descriptor rules(
+      static_cast<int>(::syscall(kLandlockCreateRuleset, &changes, sizeof changes, 0)));
+  if (rules.get() < 0) return false;
   const auto allow = [&](const char* path, std::uint64_t access) {
+    const Descriptor file = open_path(path);
     const struct [[gnu::packed]] {
       std::uint64_t access;
       int file;
-    } rule = {access, ::open(path, O_PATH | O_CLOEXEC)};
-    const bool is_added = ::syscall(kLandlockAddRule, rules, /*path beneath*/ 1, &rule, 0) == 0;
-    ::close(rule.file);
-    return is_added;
+    } rule = {access, file.get()};
+    return ::syscall(kLandlockAddRule, rules.get(), /*path beneath*/ 1, &rule, 0) == 0;
   };
-  const bool is_done = allow("/dev/null", kLandlockWriteFile) &&
-                       (writable.empty() || allow(writable.c_str(), changes)) &&
-                       ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
-                       ::syscall(kLandlockRestrictSelf, rules, 0) == 0;
-  ::close(static_cast<int>(rules));
-  return is_done;
+  return allow("/dev/null", kLandlockWriteFile) &&
+         (writable.empty() || allow(writable.c_str(), changes)) &&
+         ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+         ::syscall(kLandlockRestrictSelf, rules.get(), 0) == 0;
 }
 
 }  // namespace

@@ -13,9 +13,9 @@
 #include <set>
 #include <utility>
 
+#include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/machine/layout_mounts.h"
 #include "sim/linux/machine/split_overlay.h"
-#include "sim/linux/supervisor/descriptor.h"
 #include "sim/linux/supervisor/machine_probe.h"
 
 namespace plumbline::supervisor {

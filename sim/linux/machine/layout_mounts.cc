@@ -29,10 +29,6 @@ namespace fs = std::filesystem;
 // A folder that each host has, on which a new mount can be put together.
 constexpr const char* kMountWorkplace = "/sys";
 
-Descriptor open_path(const std::string& path) {
-  return Descriptor(::open(path.c_str(), O_PATH | O_CLOEXEC));
-}
-
 const images::FileTable& table_of_image(const std::string& image) {
   static std::map<std::string, images::FileTable> tables;
   if (tables.contains(image)) return tables.at(image);

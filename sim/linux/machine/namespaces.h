@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/inputs/folder_view.h"
 #include "sim/linux/protocol/host_layout.h"
-#include "sim/linux/supervisor/descriptor.h"
 
 namespace plumbline::supervisor {
 

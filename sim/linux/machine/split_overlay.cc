@@ -73,7 +73,7 @@ class Skeleton {
   };
 
   static DiskRoot overlay_of(const fs::path& lower) {
-    return {DiskRoot::Kind::kOverlay, Descriptor(::open(lower.c_str(), O_PATH | O_CLOEXEC))};
+    return {DiskRoot::Kind::kOverlay, open_path(lower)};
   }
 
   // Appends their other entries to `entries`.

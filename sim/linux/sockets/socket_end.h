@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "sim/linux/supervisor/descriptor.h"
+#include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/threads/program.h"
 
 namespace plumbline::supervisor {

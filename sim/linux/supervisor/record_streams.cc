@@ -105,7 +105,7 @@ bool has_record_stream(const Program& program, const Thread& thread, const Call&
 void create_sdk_folder() {
   fs::create_directory(kSdkFolder);
   fs::permissions(kSdkFolder, fs::perms::all);
-  sdk_folder = Descriptor(::open(kSdkFolder, O_PATH | O_CLOEXEC));
+  sdk_folder = open_path(kSdkFolder);
   require_of_machine(sdk_folder.get() >= 0, std::string("open ") + kSdkFolder);
   for (const char* name : records::kRecordFiles)
     create_sdk_file(fs::path(kSdkFolder) / name, "", 0666);

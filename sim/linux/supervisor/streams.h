@@ -13,8 +13,8 @@
 #include <string_view>
 #include <utility>
 
+#include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/records/record_splitter.h"
-#include "sim/linux/supervisor/descriptor.h"
 
 namespace plumbline::supervisor {
 

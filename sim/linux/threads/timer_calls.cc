@@ -155,11 +155,9 @@ void set_timerfd(Program& program, const Thread& thread, const Call& call) {
   SignalTimer& timer = timerfd_at(program, thread, call.int_arg(0));
   set_timer(program, thread, timer, call.args[1] & TFD_TIMER_ABSTIME, call.args[2], call.args[3]);
   if (std::exchange(timer.expirations, 0) == 0) return;
-  const int reading_end = ::open(path_of_pipe(timer).c_str(), O_RDONLY | O_NONBLOCK);
+  const Descriptor reading_end(::open(path_of_pipe(timer).c_str(), O_RDONLY | O_NONBLOCK));
   Word bytes = 0;
-  const bool is_emptied = ::read(reading_end, &bytes, sizeof bytes) > 0;
-  ::close(reading_end);
-  fail_unless(is_emptied, ENFILE);
+  fail_unless(::read(reading_end.get(), &bytes, sizeof bytes) > 0, ENFILE);
 }
 
 void expire_timerfd(SignalTimer& timer, Word expirations) {

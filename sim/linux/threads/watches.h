@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "sim/linux/supervisor/descriptor.h"
+#include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/threads/scheduler.h"
 
 namespace plumbline::supervisor {

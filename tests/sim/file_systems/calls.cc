@@ -51,7 +51,7 @@ long submit(iocb request) {
 
 // Both file systems have one journal, so the sync of a changed file commits all earlier changes.
 bool commit_journal() {
-  const harness::Handle file(::open("../unrelated", O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  const Descriptor file(::open("../unrelated", O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   return ::fchmod(file.get(), 0600) == 0 && ::fsync(file.get()) == 0;
 }
 
@@ -117,7 +117,7 @@ bool Caller::perform(const Call& call) {
   const char *path = call.path.c_str(), *other = call.other.c_str();
   if (verb == "create") return open(path, O_RDWR | O_CREAT | O_TRUNC) >= 0;
   if (verb == "hold" || verb == "tmpfile") {
-    held_ = harness::Handle(::open(path, O_RDWR | (verb == "hold" ? 0 : O_TMPFILE), 0644));
+    held_ = Descriptor(::open(path, O_RDWR | (verb == "hold" ? 0 : O_TMPFILE), 0644));
     return held_.get() >= 0;
   }
   if (verb == "close") {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "scenarios/processes/launch/handle.h"
+#include "sim/linux/descriptors/descriptor.h"
 
 namespace plumbline::oracle {
 
@@ -41,10 +41,10 @@ class Caller {
   int open(const std::string& path, int flags);
 
   std::function<void(bool)> set_errors_;
-  std::vector<harness::Handle> files_;
+  std::vector<Descriptor> files_;
   std::vector<std::shared_ptr<void>> mappings_;
-  harness::Handle held_{-1};  // the file "@"
-  char letter_ = 'a';         // fills the next write
+  Descriptor held_;    // the file "@"
+  char letter_ = 'a';  // fills the next write
 };
 
 }  // namespace plumbline::oracle

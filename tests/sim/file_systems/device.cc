@@ -48,14 +48,14 @@ Device::Device(const std::filesystem::path& path) : newest_(::memfd_create("devi
     throw std::runtime_error("cannot mount a file system of FUSE on " + path.string());
   }
   const std::string mount = fmt::format("/proc/self/task/{}/root{}", thread, path.string());
-  file_ = harness::Handle(::open(mount.c_str(), O_RDWR | O_CLOEXEC));
+  file_ = Descriptor(::open(mount.c_str(), O_RDWR | O_CLOEXEC));
   if (file_.get() >= 0) return;
   server_.detach();  // it gets no request that would end it
   throw std::runtime_error("cannot open " + mount);
 }
 
 Device::~Device() {
-  file_ = harness::Handle(-1);
+  file_ = Descriptor();
   server_.join();
 }
 

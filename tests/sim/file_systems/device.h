@@ -14,7 +14,7 @@
 #include <thread>
 #include <vector>
 
-#include "scenarios/processes/launch/handle.h"
+#include "sim/linux/descriptors/descriptor.h"
 
 namespace plumbline::oracle {
 
@@ -60,8 +60,8 @@ class Device {
   int flush();
   Sector read_sector(off_t offset) const;
 
-  harness::Handle newest_;  // a file in memory
-  harness::Handle file_{-1};
+  Descriptor newest_;  // a file in memory
+  Descriptor file_;
   std::thread server_;
 
   std::mutex mutex_;  // for all below

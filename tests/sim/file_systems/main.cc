@@ -41,9 +41,9 @@ struct Trial {
 std::string prepare_machine() {
   if (::unshare(CLONE_NEWNS) != 0 || ::mount("", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0)
     return "real file systems need root";
-  if (harness::Handle(::open("/dev/loop-control", O_RDWR)).get() < 0)
+  if (Descriptor(::open("/dev/loop-control", O_RDWR)).get() < 0)
     return "real file systems need loop devices";
-  if (harness::Handle(::open("/dev/fuse", O_RDWR)).get() < 0)
+  if (Descriptor(::open("/dev/fuse", O_RDWR)).get() < 0)
     return "the device of the real file systems needs /dev/fuse";
   return hosts::probe_hosts().remedy;
 }

@@ -1,13 +1,14 @@
 #pragma once
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <string>
 #include <utility>
 
-namespace plumbline::supervisor {
+namespace plumbline {
 
-// A file that the supervisor has open, or -1.
+// Owns what a call such as open() has returned, also if that is -1.
 class Descriptor {
  public:
   explicit Descriptor(int number = -1) : number_(number) {}
@@ -21,10 +22,16 @@ class Descriptor {
   }
 
   int get() const { return number_; }
+  // Leads to the file even after a mount has hidden it.
   std::string path() const { return "/proc/self/fd/" + std::to_string(number_); }
 
  private:
   int number_;
 };
 
-}  // namespace plumbline::supervisor
+// Holds a file or folder without opening it for reads or writes.
+inline Descriptor open_path(const std::string& path) {
+  return Descriptor(::open(path.c_str(), O_PATH | O_CLOEXEC));
+}
+
+}  // namespace plumbline

@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "sim/linux/descriptors/close_from.h"
+#include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/descriptors/exec_words.h"
 #include "sim/linux/inputs/mounts.h"
 
@@ -50,9 +51,9 @@ std::vector<char*> environment_with(const std::vector<std::string>& added) {
   return kept;
 }
 
-void report_and_leave(const Prepared& prepared) {
+[[noreturn]] void report_and_leave(int report) {
   const int failed = errno;
-  [[maybe_unused]] const ssize_t written = ::write(prepared.report, &failed, sizeof failed);
+  [[maybe_unused]] const ssize_t written = ::write(report, &failed, sizeof failed);
   ::_exit(127);
 }
 
@@ -65,15 +66,15 @@ void report_and_leave(const Prepared& prepared) {
   ::sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
   if (prepared.namespaces >= 0 && ::setns(prepared.namespaces, CLONE_NEWNET | CLONE_NEWIPC) != 0)
-    report_and_leave(prepared);
+    report_and_leave(prepared.report);
   // Other mounts come with another working directory.
   if (prepared.folder_on_host != nullptr &&
       (::setns(prepared.namespaces, CLONE_NEWNS | CLONE_NEWUTS) != 0 ||
        ::chdir(prepared.folder_on_host) != 0))
-    report_and_leave(prepared);
+    report_and_leave(prepared.report);
   if (prepared.only_writable_folder != nullptr &&
       !inputs::make_files_read_only(prepared.only_writable_folder))
-    report_and_leave(prepared);
+    report_and_leave(prepared.report);
   if (prepared.input >= 0) ::dup2(prepared.input, STDIN_FILENO);
   ::dup2(prepared.channel >= 0 ? prepared.channel : prepared.output, STDOUT_FILENO);
   ::dup2(prepared.output, STDERR_FILENO);
@@ -81,19 +82,15 @@ void report_and_leave(const Prepared& prepared) {
   ::fcntl(report, F_SETFD, FD_CLOEXEC);
   descriptors::close_from(4);
   ::execve(program, prepared.arguments.data(), prepared.environment.data());
-  Prepared failed = prepared;
-  failed.report = report;
-  report_and_leave(failed);
-  ::_exit(127);
+  report_and_leave(report);
 }
 
 // A process cannot enter a PID namespace, but only be born in it.
 pid_t fork_into(int namespaces) {
   if (namespaces < 0) return ::fork();
-  const int own = ::open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
-  const pid_t id = own >= 0 && ::setns(namespaces, CLONE_NEWPID) == 0 ? ::fork() : -1;
-  if (id != 0) ::setns(own, CLONE_NEWPID);
-  ::close(own);
+  const Descriptor own(::open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC));
+  const pid_t id = own.get() >= 0 && ::setns(namespaces, CLONE_NEWPID) == 0 ? ::fork() : -1;
+  if (id != 0) ::setns(own.get(), CLONE_NEWPID);
   return id;
 }
 

@@ -12,6 +12,7 @@
 
 #include "scenarios/processes/launch/launch_command.h"
 #include "scenarios/processes/launch/network_scripts.h"
+#include "sim/linux/inputs/mounts.h"
 
 namespace plumbline::harness {
 namespace {
@@ -77,18 +78,11 @@ std::string outermost_of(const std::set<std::string>& folders) {
 
 // The real paths of HOST_FOLDERS, each with a slash at its end.
 Result<std::set<std::string>> resolve_folders(const std::vector<std::string>& folders) {
-  const std::set<std::string> needed = {"/", "/dev", "/etc", "/proc", "/run", "/sys", "/usr"};
   std::set<std::string> sorted;
   for (const std::string& folder : folders) {
-    std::error_code missing;
-    const std::string whole = std::filesystem::canonical(folder, missing);
-    const std::string head = "HOST_FOLDERS has " + folder;
-    if (!folder.starts_with('/') || !std::filesystem::is_directory(whole, missing))
-      return Error{Errc::kInvalid,
-                   head + ", which is no absolute path of a folder; create it, or name its parent"};
-    if (needed.contains(whole))
-      return Error{Errc::kInvalid, head + ", which the hosts need as it is; name a folder in it"};
-    sorted.insert(whole + "/");
+    const Result<std::string> whole = inputs::resolve_host_folder(folder);
+    if (!whole) return whole.error();
+    sorted.insert(*whole + "/");
   }
   return sorted;
 }

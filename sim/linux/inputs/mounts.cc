@@ -15,6 +15,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "sim/linux/descriptors/descriptor.h"
@@ -46,17 +47,6 @@ std::map<std::string, unsigned long> list_mount_points() {
   }
   ::endmntent(table);
   return mounts;
-}
-
-bool enter_own_user_namespace() {
-  const auto same = [](unsigned id) {
-    return std::to_string(id) + " " + std::to_string(id) + " 1";
-  };
-  const std::string user = same(::geteuid());
-  const std::string group = same(::getegid());
-  return ::unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0 &&
-         write_file("/proc/self/setgroups", "deny") && write_file("/proc/self/uid_map", user) &&
-         write_file("/proc/self/gid_map", group);
 }
 
 // One mount at a time, because Linux can change a whole tree only since 5.12.
@@ -121,8 +111,29 @@ std::vector<std::string> mounts_below(const std::string& folder) {
   return inner;
 }
 
+Result<std::string> resolve_host_folder(const std::string& folder) {
+  const std::set<std::string> needed = {"/", "/dev", "/etc", "/proc", "/run", "/sys", "/usr"};
+  std::error_code missing;
+  std::string whole = std::filesystem::canonical(folder, missing);
+  const std::string head = "HOST_FOLDERS has " + folder;
+  if (!folder.starts_with('/') || !std::filesystem::is_directory(whole, missing))
+    return Error{Errc::kInvalid,
+                 head + ", which is no absolute path of a folder; create it, or name its parent"};
+  if (needed.contains(whole))
+    return Error{Errc::kInvalid, head + ", which the hosts need as it is; name a folder in it"};
+  return whole;
+}
+
+bool enter_user_namespace(int flags, unsigned user, unsigned group) {
+  const std::string user_map = std::to_string(user) + " " + std::to_string(::geteuid()) + " 1";
+  const std::string group_map = std::to_string(group) + " " + std::to_string(::getegid()) + " 1";
+  return ::unshare(CLONE_NEWUSER | flags) == 0 && write_file("/proc/self/setgroups", "deny") &&
+         write_file("/proc/self/uid_map", user_map) && write_file("/proc/self/gid_map", group_map);
+}
+
 bool enter_own_mounts() {
-  return (::unshare(CLONE_NEWNS) == 0 || enter_own_user_namespace()) &&
+  return (::unshare(CLONE_NEWNS) == 0 ||
+          enter_user_namespace(CLONE_NEWNS, ::geteuid(), ::getegid())) &&
          ::mount("", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0;
 }
 

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "sim/linux/descriptors/descriptor.h"
+#include "sim/linux/inputs/mounts.h"
 #include "sim/linux/machine/layout_mounts.h"
 #include "sim/linux/machine/split_overlay.h"
 #include "sim/linux/supervisor/machine_probe.h"
@@ -44,7 +45,6 @@ void uncover_temporary(const std::string& folder) {
 
 // The folders are opened first, because the mount of one may hide another. An image has its own.
 std::map<std::string, Descriptor> open_own_folders(const Host& host) {
-  const std::set<std::string> needed = {"/", "/dev", "/etc", "/proc", "/run", "/sys", "/usr"};
   std::map<std::string, Descriptor> folders;
   for (const std::string& folder : temporary_folders()) {
     uncover_temporary(folder);
@@ -52,17 +52,10 @@ std::map<std::string, Descriptor> open_own_folders(const Host& host) {
   }
   if (host.has_image()) return {};
   for (const std::string& folder : host.host_folders) {
-    std::error_code missing;
-    const std::string whole = fs::canonical(folder, missing);
-    const std::string head = "HOST_FOLDERS has " + folder;
-    if (!folder.starts_with('/') || !fs::is_directory(whole, missing))
-      throw Stopped{
-          "cannot-start",
-          head + ", which is no absolute path of a folder; create it, or name its parent"};
-    if (needed.contains(whole))
-      throw Stopped{"cannot-start", head + ", which the hosts need as it is; name a folder in it"};
-    if (!(whole + "/").starts_with("/dev/shm/"))
-      folders.emplace(whole, ::open(whole.c_str(), O_RDONLY | O_CLOEXEC));
+    const Result<std::string> whole = inputs::resolve_host_folder(folder);
+    if (!whole) throw Stopped{"cannot-start", whole.error().detail};
+    if (!(*whole + "/").starts_with("/dev/shm/"))
+      folders.emplace(*whole, ::open(whole->c_str(), O_RDONLY | O_CLOEXEC));
   }
   return folders;
 }

@@ -17,6 +17,7 @@
 #include <fstream>
 #include <set>
 
+#include "sim/linux/inputs/mounts.h"
 #include "sim/linux/inputs/whole_file.h"
 #include "sim/linux/machine/fixed_machine.h"
 #include "sim/linux/machine/split_overlay.h"
@@ -163,21 +164,13 @@ void mount_names(const std::vector<HostLayout>& servers) {
   }
 }
 
-// Makes this process root of a user namespace, in which the machine's files are read-only.
-bool enter_user_namespace() {
-  const std::string user = fmt::format("0 {} 1", ::geteuid()),
-                    group = fmt::format("0 {} 1", ::getegid());
-  return ::unshare(CLONE_NEWUSER | kOfHost) == 0 &&
-         inputs::write_file("/proc/self/setgroups", "deny") &&
-         inputs::write_file("/proc/self/uid_map", user) &&
-         inputs::write_file("/proc/self/gid_map", group) &&
-         change_mounts("/", kReadOnly | kNoDevices, 0, kRecursive);
-}
-
 }  // namespace
 
 void leave_machine(const std::vector<HostLayout>& servers) {
-  require(enter_user_namespace(), "create a user namespace");
+  // This process becomes root of a user namespace, in which the machine's files are read-only.
+  require(inputs::enter_user_namespace(kOfHost, 0, 0) &&
+              change_mounts("/", kReadOnly | kNoDevices, 0, kRecursive),
+          "create a user namespace");
   ::umask(022);
   // The supervisor holds copies of the descriptors of all hosts.
   rlimit files{};

@@ -6,11 +6,9 @@ string(CONCAT own_files "/(main|allocator|bin_options|bin_scenario|server_option
   "subject_options|cmd_crash|run_option|cmd_new|cmd_model_check|model_plants)\\.cc$")
 list(FILTER own INCLUDE REGEX ${own_files})
 list(FILTER sources EXCLUDE REGEX ${own_files})
-find_package(SQLite3 REQUIRED)
 add_library(scenarios_cli STATIC ${sources})
 target_link_libraries(scenarios_cli PUBLIC plumbline_flags scenarios_run scenarios_explain
-  scenarios_system plumbline_reports scenarios_processes real_command_line nodes_json
-  PRIVATE SQLite::SQLite3)
+  scenarios_system plumbline_reports scenarios_processes real_command_line nodes_json)
 add_executable(plumbline ${own})
 target_link_libraries(plumbline PRIVATE plumbline_flags scenarios_cli scenarios_map scenarios_mvcc
   scenarios_controller scenarios_ring scenarios_partition scenarios_procedures scenarios_model

@@ -18,7 +18,6 @@ struct MaintenanceFlags {
   std::string auto_compaction_retention = "0";
   bool initial_corrupt_check = false;
   std::string corrupt_check_time = "0s";
-  std::uint64_t memory_mib_max = 0;
   std::string etcd_version = etcd::MaintenanceOptions().etcd_version;
   std::optional<std::string> restore;
   std::optional<std::uint64_t> bump_revision = {};

@@ -27,8 +27,6 @@ class Rosters : public Transport {
   static constexpr Duration kUpdateEvery = milliseconds(200);
 
   struct Ports {
-    // Without an address the node is no peer any more. Not called if there is `listed`.
-    std::function<void(NodeId, const std::optional<Address>&)> move_peer;
     // This member is removed from its group. Called once.
     std::function<void()> removed;
     // This member has run before, and has lost its data directory since.

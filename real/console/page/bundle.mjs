@@ -3,12 +3,11 @@
 import { createHash } from "node:crypto";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { basename, dirname, extname, join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { basename, extname, join, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
 
 const TYPES = { ".js": "text/javascript", ".css": "text/css", ".svg": "image/svg+xml" };
-const here = dirname(fileURLToPath(import.meta.url));
+const here = import.meta.dirname;
 
 if (here !== process.cwd()) {
   rmSync("src", { recursive: true, force: true });

@@ -45,7 +45,7 @@ export const lateProblem = signal<Problem>();
 /** Runs one action of the user at a time, and keeps why it has failed. It is stopped when its view ends. */
 export function useAction() {
   const [state, setState] = useState<{ isBusy?: boolean; problem?: Problem }>({});
-  const running = useRef<AbortController>();
+  const running = useRef<AbortController>(undefined);
   const stop = () => running.current?.abort();
   const hasEnded = useRef(false);
   function end() {

@@ -90,7 +90,7 @@ function optionsFor(lines: Line[], width: number): uPlot.Options {
 
 function Graph({ title, lines, slots }: { title: Text; lines: Line[]; slots: Slot[] }) {
   const box = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(undefined);
   useLayoutEffect(() => {
     const own = (plot.current = new uPlot(
       optionsFor(lines, box.current!.clientWidth),

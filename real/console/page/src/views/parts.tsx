@@ -1,6 +1,6 @@
 // What several views are made of.
 import { signal } from "@preact/signals";
-import type { ComponentChildren, JSX } from "preact";
+import type { ComponentChildren, InputHTMLAttributes } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { KeyName, Problem } from "../api";
 import { type Bytes, toShortText, toUtf8 } from "../bytes";
@@ -124,7 +124,7 @@ export function Input({
   set,
   error,
   ...rest
-}: Control<string> & { error?: string } & JSX.InputHTMLAttributes<HTMLInputElement>) {
+}: Control<string> & { error?: string } & InputHTMLAttributes<HTMLInputElement>) {
   const id = useId();
   return (
     <div class="field">

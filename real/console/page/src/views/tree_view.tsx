@@ -72,9 +72,9 @@ function drawRow(tree: Tree, row: number, offset: number) {
       tabIndex={-1}
       class={row === tree.cursor.value ? `row cursor ${tree.visibleRows(0).includes(row) ? "in-view" : ""}` : "row"}
       style={{
-        top: row * ROW_PIXELS + offset,
-        height: ROW_PIXELS,
-        paddingLeft: 8 + 16 * Math.min(depth, 8) + (isKey ? 22 : 0),
+        top: `${row * ROW_PIXELS + offset}px`,
+        height: `${ROW_PIXELS}px`,
+        paddingLeft: `${8 + 16 * Math.min(depth, 8) + (isKey ? 22 : 0)}px`,
       }}
       href={item && linkOf(item)}
       onClick={onClick}
@@ -159,7 +159,7 @@ export function TreeView({ spaces, separator }: { spaces: Space[]; separator: By
         onKeyDown={(event) => takeKey(tree, event)}
         onFocusIn={() => element.current!.focus({ preventScroll: true })}
       >
-        <div style={{ height: Math.min(full, PIXELS_MAX) }}>
+        <div style={{ height: `${Math.min(full, PIXELS_MAX)}px` }}>
           {rows.map((row) => drawRow(tree, row, scrollTop - tree.top.value))}
         </div>
       </div>

@@ -80,8 +80,7 @@ void Interception::stall(Yield& yield, const Machine& machine, std::string_view 
   const TrueTime since = engine_.now;
   engine_.tell(machine.id, machine.incarnation, kStalled, hold->fault, name);
   hold->release = [this, owner = machine.owner(), waker = yield.waker(), event = engine_.events] {
-    engine_.queue.push(
-        engine_.now, owner, [waker] { waker.wake(); }, event);
+    engine_.queue.push(engine_.now, owner, [waker] { waker.wake(); }, event);
   };
   yield.suspend();
   engine_.tell(machine.id, machine.incarnation, kContinued,

@@ -182,9 +182,8 @@ std::vector<Report> check_kafka(const History& history, const GuaranteeOptions&)
     return op.function == Function::kPoll && !op.results.empty() && !op.results[0].list().empty();
   };
   if (std::ranges::none_of(parts, has_records)) {
-    findings.unknown("never-read", 0, [] {
-      return Explained{"", "no poll has returned a message", {}};
-    });
+    findings.unknown("never-read", 0,
+                     [] { return Explained{"", "no poll has returned a message", {}}; });
   }
   return findings.reports(requests.size());
 }

@@ -23,9 +23,7 @@ service::FrontOptions front_options(const replica::Group& group, const Options& 
   return {.http = {kRequestSize},
           .grpc = {.limits = {.message_bytes = kMessageBytesMax}},
           .origins = {{access::Pages::kOwn, group.options().client_address.host, options.origins}},
-          .refuse = [](int status, const std::string& why) {
-            return refuse({status, why});
-          }};
+          .refuse = [](int status, const std::string& why) { return refuse({status, why}); }};
 }
 
 }  // namespace

@@ -75,7 +75,9 @@ void HostedGroup::send_snapshot(const raft::Message& message) {
 
 // The core has asked for the state at the base of the log, and accepts a later one.
 Result<SnapshotSource> HostedGroup::capture(Yield& yield, raft::Message& message) {
-  { const fiber::Lock between_batches(applying(), yield); }
+  {
+    const fiber::Lock between_batches(applying(), yield);
+  }
   const bool is_in_log = applied() >= core()->base().index && applied() <= core()->commit();
   if (has_stopped() || leading_term() != message.term || !is_in_log || in_engine_ != applied())
     return Errc::kNotFound;

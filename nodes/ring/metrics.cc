@@ -27,7 +27,7 @@ std::string to_text(const Metrics& metrics) {
       text += name + "{part=\"" + part + "\"} " + value_of(*counts) + "\n";
     }
   };
-  const auto add_count = [&](const char* name, const char* help, std::uint64_t Counts::*field) {
+  const auto add_count = [&](const char* name, const char* help, std::uint64_t Counts::* field) {
     add_parts(name, help, [&](const Counts& counts) { return std::to_string(counts.*field); });
   };
   const auto add = [&](const std::string& name, const char* help, std::uint64_t value) {

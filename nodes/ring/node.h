@@ -26,8 +26,7 @@ class Node final : public plumbline::Node {
  public:
   // `ready` is called when the node has recovered and its controller runs; from then on its parts
   // may be used. REQUIRES: there is no problem_of() the options.
-  Node(
-      World& world, Options options, Parts parts, std::function<void()> ready = [] {});
+  Node(World& world, Options options, Parts parts, std::function<void()> ready = [] {});
   ~Node() override;
 
   Processor& processor() { return processor_; }

@@ -287,7 +287,7 @@ void Peers::decide_trust() {
   if (all_confirm || (has_waited_ && !is_outnumbered())) local_.set_trusted(true);
 }
 
-std::size_t Peers::count_others(bool Peer::*has) const {
+std::size_t Peers::count_others(bool Peer::* has) const {
   std::size_t count = 0;
   for (const NodeId node : local_.record().nodes()) {
     if (node == world_.self) continue;

@@ -67,7 +67,7 @@ class Peers {
   void watch_listed(Yield& yield);
   void decide_trust();
   // Of the other nodes of the record.
-  std::size_t count_others(bool Peer::*has = nullptr) const;
+  std::size_t count_others(bool Peer::* has = nullptr) const;
   bool is_outnumbered() const { return 2 * count_others(&Peer::has_other_data) > count_others(); }
   void run(Yield& yield);
 

@@ -16,7 +16,7 @@ int open_unix_socket() { return ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | S
 
 // The file of a socket outlives its process.
 void remove_if_abandoned(const sockaddr_un& name) {
-  struct stat file {};
+  struct stat file{};
   if (::lstat(name.sun_path, &file) != 0 || !S_ISSOCK(file.st_mode)) return;
   const int probe = open_unix_socket();
   if (::connect(probe, reinterpret_cast<const sockaddr*>(&name), sizeof name) != 0 &&

@@ -42,7 +42,7 @@ Duration duration_of(const timeval& time) {
 
 std::uint64_t count_descriptors() {
   // Since Linux 6.2 this is the size of the folder, so ten thousand clients cost no listing.
-  struct stat folder {};
+  struct stat folder{};
   if (::stat("/proc/self/fd", &folder) == 0 && folder.st_size > 0) {
     return static_cast<std::uint64_t>(folder.st_size);
   }

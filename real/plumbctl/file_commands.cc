@@ -134,7 +134,7 @@ void remove_partial_file(int number) {
 class NewFile {
  public:
   explicit NewFile(const std::string& path) : path_(path), partial_(path + ".XXXXXX") {
-    struct stat status {};
+    struct stat status{};
     if (::lstat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode)) {
       throw Failure{Outcome::kUsage, path + " is no regular file; write - for standard output"};
     }

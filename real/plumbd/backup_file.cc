@@ -46,7 +46,7 @@ Result<std::shared_ptr<machine::Snapshot>> open_backup(const std::string& path,
   const int number = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (number < 0) return invalid("--restore " + path + " cannot be read: " + std::strerror(errno));
   auto file = std::make_unique<real::Descriptor>(number, path);
-  struct stat status {};
+  struct stat status{};
   if (::fstat(number, &status) != 0 || !S_ISREG(status.st_mode)) {
     return invalid("--restore " + path + " is no regular file; save " + source + " to one");
   }

@@ -93,16 +93,14 @@ void DistributedMemory::unsubscribe(Subscription subscription) {
 }
 
 Result<Subscription> DistributedMemory::trySubscribe(OnChange callback) noexcept {
-  return sdk::catch_as(Outcome::kRefused, [&] {
-    return Result<Subscription>{{}, subscribe(std::move(callback))};
-  });
+  return sdk::catch_as(Outcome::kRefused,
+                       [&] { return Result<Subscription>{{}, subscribe(std::move(callback))}; });
 }
 
 Result<Subscription> DistributedMemory::tryWatch(const std::string& key,
                                                  OnChange callback) noexcept {
-  return sdk::catch_as(Outcome::kRefused, [&] {
-    return Result<Subscription>{{}, watch(key, std::move(callback))};
-  });
+  return sdk::catch_as(Outcome::kRefused,
+                       [&] { return Result<Subscription>{{}, watch(key, std::move(callback))}; });
 }
 
 }  // namespace plum::kv

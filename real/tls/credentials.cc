@@ -42,7 +42,7 @@ Error bad_file(const std::string& flag, const std::string& path, const std::stri
 
 // A pipe would block the event loop when it is read again.
 Status check_readable(const std::string& flag, const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0 || ::access(path.c_str(), R_OK) != 0) {
     return bad_file(flag, path, "cannot be read: " + std::generic_category().message(errno));
   }
@@ -412,7 +412,7 @@ std::string version_of_files(const Settings& settings) {
   for (const std::string* const path :
        {&settings.cert_file, &settings.key_file, &settings.trusted_ca_file, &settings.crl_file}) {
     version += ";";
-    struct stat file {};
+    struct stat file{};
     if (path->empty() || ::stat(path->c_str(), &file) != 0) continue;
     version += std::to_string(file.st_ino) + " " + std::to_string(file.st_size) + " " +
                std::to_string(file.st_ctim.tv_sec) + " " + std::to_string(file.st_ctim.tv_nsec);

@@ -175,7 +175,7 @@ std::string choose_text(const TraceKind& kind, const RecordNumbers& numbers, con
 
 // The first of the items, which are ordered by this member, in which it is at least `value`.
 template <class Item>
-auto first_with(const std::vector<Item>& items, std::uint64_t Item::*member, std::uint64_t value) {
+auto first_with(const std::vector<Item>& items, std::uint64_t Item::* member, std::uint64_t value) {
   return std::partition_point(items.begin(), items.end(),
                               [&](const Item& item) { return item.*member < value; });
 }

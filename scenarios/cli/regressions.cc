@@ -34,8 +34,7 @@ Teeth::Row bite(const Program& program, const std::string& file, scenarios::RunF
     if (outcome.failed() || hangs) row.failure = hangs ? "exceeds the time limit" : outcome.kind;
   };
   scenarios::ForkPool({.jobs = std::max(1U, jobs)})
-      .run(
-          source, sink, [&] { return !row.failure.empty() || interrupted(); }, [] {});
+      .run(source, sink, [&] { return !row.failure.empty() || interrupted(); }, [] {});
   return row;
 }
 

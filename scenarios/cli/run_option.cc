@@ -38,8 +38,7 @@ Result<Suite> suite_of_command(const CLI::App& sim, const std::string& line) {
 
 CLI::Validator is_shell_line() {
   const auto find_problem = [](std::string line) -> std::string {
-    std::ranges::replace_if(
-        line, [](char c) { return c == '\n' || c == '\t'; }, ' ');
+    std::ranges::replace_if(line, [](char c) { return c == '\n' || c == '\t'; }, ' ');
     if (line.find_first_not_of(' ') == std::string::npos) return "is empty; give a shell command";
     if (for_terminal(line) == line) return {};
     return for_terminal(line) + " is not printable UTF-8; put the command into a script";

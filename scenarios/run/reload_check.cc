@@ -27,8 +27,7 @@ std::string line_around(std::string_view text, std::size_t at) {
   const std::size_t line = text.substr(0, at).rfind('\n') + 1;
   const std::size_t from = std::max(line, at - std::min(at, kShownBytes));
   std::string shown(text.substr(from, std::min(text.find('\n', at), at + kShownBytes) - from));
-  std::ranges::replace_if(
-      shown, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(shown, [](char c) { return c < ' ' || c > '~'; }, '?');
   return shown.empty() ? "nothing" : quote_json(shown);
 }
 

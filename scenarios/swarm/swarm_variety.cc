@@ -19,7 +19,7 @@ constexpr std::int64_t kShortWaitUs = 5'000;
 
 struct RaftSize {
   const char* name;
-  Range ClusterSpec::*member;
+  Range ClusterSpec::* member;
   Range varied;            // from the least that the flag of plumbd allows, if there is one
   Wait wait_us = nullptr;  // between two steps of this size
 };

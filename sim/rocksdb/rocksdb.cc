@@ -83,7 +83,7 @@ PLUMB_REPLACE(std::string, session_id, "_ZN7rocksdb6DBImpl19GenerateDbSessionIdB
 }
 
 PLUMB_REPLACE(void, raw_unique_id, "_ZN7rocksdb19GenerateRawUniqueIdEPmS0_b",
-              (std::uint64_t * high, std::uint64_t* low, bool without_machine),
+              (std::uint64_t* high, std::uint64_t* low, bool without_machine),
               (high, low, without_machine)) {
   if (!in_simulated_code()) return original_raw_unique_id(high, low, without_machine);
   *high = running_workers().unique_bits();

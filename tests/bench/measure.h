@@ -62,7 +62,7 @@ inline std::uint64_t disk_bytes(const std::string& directory) {
   std::set<ino_t> counted;
   std::error_code gone;  // files come and go meanwhile
   for (const auto& file : std::filesystem::recursive_directory_iterator(directory, gone)) {
-    struct stat found {};
+    struct stat found{};
     if (::lstat(file.path().c_str(), &found) != 0 || !S_ISREG(found.st_mode)) continue;
     if (counted.insert(found.st_ino).second) bytes += kBlockBytes * found.st_blocks;
   }

@@ -48,7 +48,7 @@ void compare(const std::string& load, std::uint32_t clients, const std::vector<R
   const Work own = medians_of(rounds.front());
   for (std::size_t i = 0; i < rivals.size(); ++i) {
     const Work work = medians_of(rounds[i]);
-    const auto print = [&](double Work::*figure, int digits) {
+    const auto print = [&](double Work::* figure, int digits) {
       std::printf(" %8.*f (%4.2f)", digits, work.*figure, own.*figure / work.*figure);
     };
     std::printf("%-22s %5u  %-6s", load.c_str(), clients, rivals[i].name.c_str());

@@ -183,9 +183,8 @@ machine::Answer read_accounts(const Accounts& accounts, const Caller& caller, By
                               Revision revision) {
   Bytes answer;
   Denied denial;
-  visit_read(request, [&](const auto& message) {
-    denial = AccountRead{accounts, caller, answer}(message);
-  });
+  visit_read(request,
+             [&](const auto& message) { denial = AccountRead{accounts, caller, answer}(message); });
   if (denial) return denied(revision, *denial);
   return {.revision = revision, .value = std::move(answer)};
 }

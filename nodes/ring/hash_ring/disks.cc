@@ -33,7 +33,7 @@ Lack find_lack(const Layout& layout, const Disks& disks, NodeId self,
   Lack worst = Lack::kNothing;
   for (const Range& range : layout.ranges()) {
     const quorum::Owners& owners = range.plan.readers;
-    const auto count = [&](bool Report::*has) {
+    const auto count = [&](bool Report::* has) {
       return owners.count(
           [&](NodeId one) { return reports.contains(one) && reports.at(one).*has; });
     };

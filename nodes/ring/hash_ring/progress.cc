@@ -82,7 +82,7 @@ std::int64_t Progress::floor(const Record& record, std::int64_t own_synced) cons
 
 std::int64_t Progress::least_of_members(const Record& record,
                                         const std::map<NodeId, Report>& reports,
-                                        std::int64_t Report::*field, std::int64_t own) const {
+                                        std::int64_t Report::* field, std::int64_t own) const {
   // During a change, nodes outside of `members` hold copies too, and this minimum would miss them.
   if (record.step != Step::kStable) return 0;
   std::int64_t least = own;

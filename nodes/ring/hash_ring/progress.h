@@ -53,7 +53,7 @@ class Progress {
 
  private:
   std::int64_t least_of_members(const Record& record, const std::map<NodeId, Report>& reports,
-                                std::int64_t Report::*field, std::int64_t own) const;
+                                std::int64_t Report::* field, std::int64_t own) const;
 
   NodeId self_;
   std::map<NodeId, Report> reports_;

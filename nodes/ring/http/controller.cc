@@ -106,7 +106,8 @@ class HttpController final : public Controller {
     });
   }
 
-  void add_counted(const char* method, const char* path, Route route, std::uint64_t Counts::*done) {
+  void add_counted(const char* method, const char* path, Route route,
+                   std::uint64_t Counts::* done) {
     http_.add(method, path, [this, route, done](Yield& yield, const http1::Request& request) {
       ++counts_.requests;
       const Instant begin = world_.clock.now();

@@ -44,9 +44,8 @@ RaftFront::RaftFront(World& world, replica::Group& group, FrontOptions options,
   if (group.options().refusal) refuse_while(group.options().refusal);
   if (group.options().hold) hold_for_members(*this, group.options());
   add_raft_checks(probes(), world, group, error_prefix);
-  set_identity([&group] {
-    return http1::NamedStore{group.identity().value, group.is_on_purpose()};
-  });
+  set_identity(
+      [&group] { return http1::NamedStore{group.identity().value, group.is_on_purpose()}; });
   add_metrics([this](MetricsText& text) { report(text); });
   world.tasks.spawn("monitor.leader", [this](Yield& yield) {
     for (;;) {

@@ -68,7 +68,7 @@ std::vector<fs::path> DataFiles::exposed_files(std::uint64_t draw) const {
 }
 
 bool was_read_since_damage(const fs::path& file) {
-  struct stat facts {};
+  struct stat facts{};
   return ::stat(file.c_str(), &facts) != 0 || facts.st_atime != 0 || facts.st_size == 0;
 }
 

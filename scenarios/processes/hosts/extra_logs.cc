@@ -48,7 +48,7 @@ void ExtraLogs::follow_files(const std::string& root, const std::string& pattern
   for (const std::filesystem::path& path : matches_on_host(root, pattern)) {
     // The time of access shows whether the server has read a file.
     const Descriptor file = open_on_host(root, path, O_RDONLY | O_NOATIME | O_NONBLOCK);
-    struct stat facts {};
+    struct stat facts{};
     if (::fstat(file.get(), &facts) != 0 || !S_ISREG(facts.st_mode)) continue;
     off_t& copied = copied_[{facts.st_dev, facts.st_ino}];
     if (facts.st_size < copied) copied = 0;  // it was written anew

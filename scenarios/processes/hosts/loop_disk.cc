@@ -86,8 +86,8 @@ Status LoopDisk::lose_power() {
   if (!std::exchange(has_power_, false)) return {};
   // On a folder that is no longer our mount, the call would shut down another file system.
   const Descriptor root = open_file(mount_point_, O_RDONLY);
-  struct stat folder {};
-  struct stat device {};
+  struct stat folder{};
+  struct stat device{};
   const bool is_ours = ::fstat(root.get(), &folder) == 0 &&
                        ::fstat(attached_.get(), &device) == 0 && folder.st_dev == device.st_rdev;
   if (!is_ours) return Error{Errc::kIo, device_ + " is no longer mounted"};

@@ -15,7 +15,7 @@ namespace plumbline::harness {
 namespace {
 
 dev_t device_of(const std::string& path) {
-  struct stat facts {};
+  struct stat facts{};
   return ::stat(path.c_str(), &facts) == 0 ? facts.st_dev : 0;
 }
 
@@ -59,7 +59,7 @@ std::set<std::string> StrayWrites::take_written() {
     size = ::read(events_.get(), events.data(), sizeof events);
     for (ssize_t i = 0; i < size / static_cast<ssize_t>(sizeof events[0]); ++i) {
       const Descriptor file(events.at(i).fd);
-      struct stat facts {};
+      struct stat facts{};
       if (::fstat(file.get(), &facts) != 0 || !S_ISREG(facts.st_mode) || facts.st_nlink == 0)
         continue;
       std::error_code gone;

@@ -179,9 +179,7 @@ void StoreMirror::check() const {
               });
   std::vector<partition::Span> garbage;
   for_each_in(*this, partition::span_of_space(partition::kGarbageSpace),
-              [&](const Bytes& key, const Bytes& to) {
-                garbage.push_back({key.substr(1), to});
-              });
+              [&](const Bytes& key, const Bytes& to) { garbage.push_back({key.substr(1), to}); });
   for_each_in(*this, partition::span_of_space('r'), [&](const Bytes& key, const Bytes&) {
     const auto has_key = [&](const partition::Span& one) {
       return key >= one.from && key < one.to;

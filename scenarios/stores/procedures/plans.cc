@@ -160,7 +160,7 @@ void keep_flags(Plan& plan) {
 }
 
 // The same mistake is often made on all machines.
-void spoil_starts(Plan& plan, std::size_t from, bool spreads, bool Step::*slip, const Site& site) {
+void spoil_starts(Plan& plan, std::size_t from, bool spreads, bool Step::* slip, const Site& site) {
   for (std::size_t i = from; i < plan.size(); ++i) {
     if (plan[i].kind != Kind::kStart || plan[i].machine == site.discovery) continue;
     plan[i].*slip = true;

@@ -164,7 +164,7 @@ void RingAudit::check_synced(NodeId node, const ring::View& view, std::int64_t s
 }
 
 void RingAudit::check_all_reported(NodeId node, const ring::View& view,
-                                   std::int64_t ring::Report::*field, std::int64_t time) {
+                                   std::int64_t ring::Report::* field, std::int64_t time) {
   const Reports& reports = facts_of(view).reports[node];
   for (const NodeId other : view.record.nodes()) {
     if (other == node || (reports.contains(other) && reports.at(other).*field >= time)) continue;

@@ -97,7 +97,7 @@ class RingAudit {
   void check_report(NodeId from, NodeId to, const ring::Report& report);
   void check_transfer(NodeId node, const ring::View& view, bool is_refill);
   void check_synced(NodeId node, const ring::View& view, std::int64_t synced);
-  void check_all_reported(NodeId node, const ring::View& view, std::int64_t ring::Report::*field,
+  void check_all_reported(NodeId node, const ring::View& view, std::int64_t ring::Report::* field,
                           std::int64_t time);
 
   // audit_answers.cc

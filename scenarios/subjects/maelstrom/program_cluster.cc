@@ -73,10 +73,13 @@ std::string ProgramCluster::note_step(NodeId node, const Step& step) {
 }
 
 bool ProgramCluster::is_starting() const {
-  return now() < TrueTime{} + seconds(10) && std::ranges::any_of(nodes(), [&](NodeId node) {
-           return program_at(node) != nullptr && !program_at(node)->is_set_up() &&
-                  simulation().incarnation(node).value == 1;
-         });
+  return now() < TrueTime{} + seconds(10) && std::ranges::any_of(
+                                                 nodes(),
+                                                 [&](NodeId node) {
+                                                   return program_at(node) != nullptr &&
+                                                          !program_at(node)->is_set_up() &&
+                                                          simulation().incarnation(node).value == 1;
+                                                 });
 }
 
 void ProgramCluster::fail(World& witness, const Failure& failure) {

@@ -94,7 +94,7 @@ Hint read_test_commands(Setting value, Declarations& all) {
   return {};
 }
 
-template <std::vector<std::string> Declarations::*kList>
+template <std::vector<std::string> Declarations::* kList>
 Hint read_list(Setting value, Declarations& all) {
   all.*kList = words_of(value);
   return {};

@@ -46,8 +46,7 @@ constexpr const char* kCommandsOfNode = "TEST_COMMANDS_";
 
 // As it stands in the names of functions and variables.
 std::string as_identifier(std::string name) {
-  std::ranges::replace_if(
-      name, [](char c) { return c == '-' || c == '.'; }, '_');
+  std::ranges::replace_if(name, [](char c) { return c == '-' || c == '.'; }, '_');
   return name;
 }
 

@@ -65,8 +65,8 @@ CoreProcess process_for_core(const Program& program, const Thread& first) {
 
 // An overlay gives a file of the machine another device and inode.
 bool looks_like_same_file(const fs::path& one, const fs::path& other) {
-  struct stat a {};
-  struct stat b {};
+  struct stat a{};
+  struct stat b{};
   return ::stat(one.c_str(), &a) == 0 && ::stat(other.c_str(), &b) == 0 && S_ISREG(a.st_mode) &&
          a.st_size == b.st_size && a.st_mtim.tv_sec == b.st_mtim.tv_sec &&
          a.st_mtim.tv_nsec == b.st_mtim.tv_nsec;

@@ -79,7 +79,7 @@ bool DiskRoots::has_lower(const std::string& real_path) const {
   const auto root = innermost(real_path);
   if (root != all.end() && !root->second.same_as.empty())
     return has_lower(in_same_volume(*root, real_path));
-  struct stat file {};
+  struct stat file{};
   return root != all.end() && real_path.size() > root->first.size() &&
          ::fstatat(root->second.lower.get(), real_path.c_str() + root->first.size(), &file,
                    AT_SYMLINK_NOFOLLOW) == 0;

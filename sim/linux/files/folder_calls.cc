@@ -38,7 +38,7 @@ using Listing = std::map<std::pair<off_t, std::string>, FolderEntry>;  // by pos
 // repeat. See hash_listing() in sim/linux/inputs.
 bool is_folder_of_results(DIR* stream, const dirent& entry) {
   const std::string name = entry.d_name;
-  struct stat file {};
+  struct stat file{};
   return (entry.d_type == DT_DIR || entry.d_type == DT_UNKNOWN) && name != "." && name != ".." &&
          ::fstatat(::dirfd(stream), (name + "/campaigns.jsonl").c_str(), &file, 0) == 0 &&
          find_record(file) == nullptr;
@@ -64,7 +64,7 @@ Listing list_from(const Mirror& mirror, const RealFile& folder, off_t position) 
 // Some file systems list no types.
 FolderEntry show_entry(const Mirror& mirror, const RealFile& folder, const std::string& name,
                        FolderEntry real) {
-  struct stat file {};
+  struct stat file{};
   if (::fstatat(folder.handle.get(), name.c_str(), &file, AT_SYMLINK_NOFOLLOW) != 0) return real;
   const auto type = static_cast<unsigned char>(IFTODT(file.st_mode));
   if (const FileRecord* const record = find_record(file); record != nullptr && record->number != 0)

@@ -53,7 +53,7 @@ void change_lock(Program& program, Thread& thread, const Call& call) {
 
 // All nodes and seeds see the machine's files, so an exclusive lock would connect them.
 void handle_flock(Program& program, Thread& thread, const Call& call) {
-  struct stat file {};
+  struct stat file{};
   fail_unless(::stat(thread.path_of(call.int_arg(0)).c_str(), &file) == 0, EBADF);
   if ((call.args[1] & LOCK_EX) != 0 && file.st_nlink > 0 && !S_ISFIFO(file.st_mode) &&
       find_record(file) == nullptr)

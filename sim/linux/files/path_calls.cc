@@ -77,8 +77,8 @@ bool is_steady(const Path& path) {
 // A file that a host cannot open must not seem to exist: DuckDB asks first, and then relies on it.
 bool is_hidden(const Program& program, const Path& path) {
   if (program.host == nullptr || !path.given.starts_with("/proc/") || is_steady(path)) return false;
-  struct stat file {};
-  struct stat proc {};
+  struct stat file{};
+  struct stat proc{};
   return ::lstat(path.real.c_str(), &file) == 0 && S_ISREG(file.st_mode) &&
          ::stat("/proc", &proc) == 0 && file.st_dev == proc.st_dev &&
          !matches_any(path.below_owner, {"/mounts", "/mountinfo"}) && !text_of(program, path);

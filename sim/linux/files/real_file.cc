@@ -125,7 +125,7 @@ void tag_all(Program& program, const struct stat& file, OpenTag tag) {
     std::error_code gone;
     const std::string folder = fmt::format("/proc/{}/fd", thread.tid());
     for (const auto& entry : std::filesystem::directory_iterator(folder, gone)) {
-      struct stat other {};
+      struct stat other{};
       if (::stat(entry.path().c_str(), &other) != 0 || other.st_dev != file.st_dev ||
           other.st_ino != file.st_ino)
         continue;

@@ -50,7 +50,7 @@ struct RealFile {
   Descriptor reopen(int flags) const;
 
   Descriptor handle;
-  struct stat status {};
+  struct stat status{};
   FileRecord* record = nullptr;
 };
 

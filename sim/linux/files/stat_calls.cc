@@ -91,7 +91,7 @@ struct stat stat_real(Program& program, Thread& thread, int folder, Word address
 }
 
 struct statx extend(const struct stat& file) {
-  struct statx all {};
+  struct statx all{};
   all.stx_mask = STATX_BASIC_STATS;
   all.stx_blksize = kBlockBytes;
   all.stx_nlink = static_cast<unsigned>(file.st_nlink);

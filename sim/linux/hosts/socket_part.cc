@@ -65,7 +65,7 @@ class SocketPart : public Part {
 
   template <class SocketNote>
   void on_last(const SocketNote& note) {
-    if constexpr (requires(TcpConnection & connection) { connection.take_last(note); }) {
+    if constexpr (requires(TcpConnection& connection) { connection.take_last(note); }) {
       if (connections_.contains(note.socket)) connections_.at(note.socket)->take_last(note);
     }
   }

@@ -208,7 +208,7 @@ std::vector<ListedImage> Cache::list(const fs::path& source, bool is_named) cons
     };
     return list_images(read, fs::canonical(source).filename());
   }
-  struct stat file {};
+  struct stat file{};
   if (::stat(source.c_str(), &file) != 0 || !S_ISREG(file.st_mode))
     throw BadImage("it is no regular file");
   const fs::path memo = place_of(fs::absolute(source), ".list");

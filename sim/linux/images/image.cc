@@ -116,8 +116,7 @@ Result<Image> open_named(const Cache& cache, const std::string& name, const fs::
           reading("the engine's archive", [&] { return cache.ask_engines(name, choose_image); }))
     return *image;
   std::string file = name;
-  std::ranges::replace_if(
-      file, [](char c) { return c == '/' || c == ':' || c == '@'; }, '-');
+  std::ranges::replace_if(file, [](char c) { return c == '/' || c == ':' || c == '@'; }, '-');
   const std::string images = (folder / "images").lexically_normal();
   return Error{Errc::kNotFound,
                for_terminal("no archive in " + images + " has the image " + name +

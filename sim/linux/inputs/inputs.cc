@@ -74,7 +74,7 @@ std::uint64_t hash_listing(const std::string& folder) {
 }  // namespace
 
 std::uint64_t hash_input(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0) return kMissingInput;
   if (S_ISREG(status.st_mode)) return hash_file(path, status);
   return path.ends_with('/') ? hash_listing(path) : kFolderInput;

@@ -33,7 +33,7 @@ const std::vector<symbols::ProcessorQuery>& queries_in(Program& program, const s
   // Without the device, because each boot of a host mounts its files anew.
   using Version = std::tuple<ino_t, off_t, time_t, long>;
   static std::map<Version, std::vector<symbols::ProcessorQuery>> known;
-  struct stat file {};
+  struct stat file{};
   if (::stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) return known[{}];
   const auto [entry, is_new] =
       known.try_emplace({file.st_ino, file.st_size, file.st_ctim.tv_sec, file.st_ctim.tv_nsec});

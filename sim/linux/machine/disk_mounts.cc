@@ -38,7 +38,7 @@ void protect_other_disks(const Host& host) {
 // Takes away the view of a temporary folder that the clients share. An overlay on top of it would
 // be one too many in a container. The view of a checkout may have hidden it already.
 void uncover_temporary(const std::string& folder) {
-  struct statfs facts {};
+  struct statfs facts{};
   if (::statfs(folder.c_str(), &facts) == 0 && facts.f_type == OVERLAYFS_SUPER_MAGIC)
     require_of_machine(::umount2(folder.c_str(), MNT_DETACH) == 0, "unmount " + folder);
 }

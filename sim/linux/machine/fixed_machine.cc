@@ -21,7 +21,7 @@ constexpr std::uint32_t kHasAvx = 1 << 28;
 // subleaf 1.
 constexpr struct {
   std::uint32_t leaf;
-  std::uint32_t CpuidResult::*word;
+  std::uint32_t CpuidResult::* word;
   const char* features;
 } kFeatureWords[] = {
     {1, &CpuidResult::edx, "fpu 0 tsc 4 cx8 8 cmov 15 clflush 19 mmx 23 fxsr 24 sse 25 sse2 26"},

@@ -55,7 +55,7 @@ void RecordFolder::open_to_all_users() const {
 
 void RecordFolder::read_from(const std::string& path, Place& place,
                              std::vector<std::string>& records) {
-  struct stat facts {};
+  struct stat facts{};
   if (::stat(path.c_str(), &facts) != 0 || !S_ISREG(facts.st_mode) || facts.st_size == 0) return;
   std::ifstream file(path, std::ios::binary);
   const auto read = [&file](std::uint64_t from, std::uint64_t to) {

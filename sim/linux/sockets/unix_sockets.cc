@@ -29,7 +29,7 @@ std::pair<dev_t, ino_t> file_at(const Thread& thread, std::string path) {
   const std::string self = "/proc/self/";
   if (!path.starts_with('/')) path = self + "cwd/" + path;
   if (path.starts_with(self)) path.replace(0, self.size(), fmt::format("/proc/{}/", thread.tid()));
-  struct stat file {};
+  struct stat file{};
   if (::stat(path.c_str(), &file) != 0) throw CallError{errno};
   return {file.st_dev, file.st_ino};
 }

@@ -66,7 +66,7 @@ Children::Children(std::chrono::milliseconds hang_after, unsigned steps_on_one_c
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   ::sched_getaffinity(0, sizeof allowed_cores_, &allowed_cores_);
   std::signal(SIGCHLD, SIG_DFL);
-  struct sigaction action {};  // without SA_RESTART, so that it interrupts waitpid
+  struct sigaction action{};  // without SA_RESTART, so that it interrupts waitpid
   action.sa_handler = [](int) { has_ticked = 1; };
   ::sigaction(SIGALRM, &action, nullptr);
   mask_ticks(SIG_SETMASK);

@@ -55,8 +55,8 @@ struct Kernel {
 struct Incarnation {
   Incarnation(const Open& open, const BeginStep& step, std::uint64_t seed, Kernel& kernel,
               Children& children)
-      : program(seed, children), host{step.node,    open.servers, open.host_folders,
-                                      open.layouts, program,      kernel.state} {
+      : program(seed, children),
+        host{step.node, open.servers, open.host_folders, open.layouts, program, kernel.state} {
     ++kernel.state.starts;
     program.host = &host;
     if (step.is_straced) program.strace.emplace(program.scheduler, /*is_on_host=*/true);

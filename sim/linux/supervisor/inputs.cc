@@ -79,7 +79,7 @@ bool note_path_of_call(Program& program, const Thread& thread, const Call& call)
       without_idle_parts(absolute_path(thread, index == 0 ? AT_FDCWD : call.int_arg(0), given));
   const std::string input = path_on_machine(program, path);
   if (!input.starts_with('/')) return false;
-  struct stat file {};
+  struct stat file{};
   const bool is_used = use != Argument::kAsked && ::stat(path.c_str(), &file) == 0;
   const bool may_list = is_used && S_ISDIR(file.st_mode) && (flags & O_PATH) == 0;
   add_input(program, may_list && input != "/" ? input + "/" : input);

@@ -58,7 +58,7 @@ void take_and_erase(const Program& program, const Descriptor& file, records::Rec
 void take_from_sdk_folder(Program& program) {
   if (program.host == nullptr) return;
   for (const char* const name : records::kRecordFiles) {
-    struct stat facts {};
+    struct stat facts{};
     if (::fstatat(sdk_folder.get(), name, &facts, AT_SYMLINK_NOFOLLOW) != 0 ||
         !S_ISREG(facts.st_mode) || facts.st_blocks == 0)
       continue;

@@ -43,7 +43,7 @@ StandardStreams::StandardStreams() {
     }
   }
   ::fcntl(pipes_[0][1], F_SETFL, O_NONBLOCK);
-  struct stat file {};
+  struct stat file{};
   ::stat(fmt::format("/proc/{}/fd/{}", ::getpid(), pipes_[0][0]).c_str(), &file);
   if (kind_of(file) != FileKind::kStdin) throw cannot_trace("/proc does not show this process");
 }
@@ -58,7 +58,7 @@ OpenFile Streams::look_up(pid_t thread, int descriptor) const {
   if (const auto found = known_.find({thread, descriptor}); found != known_.end())
     return found->second;
   const std::string path = fmt::format("/proc/{}/fd/{}", thread, descriptor);
-  struct stat file {};
+  struct stat file{};
   if (::stat(path.c_str(), &file) != 0) return {};
   OpenFile found{classify(path, file), S_ISFIFO(file.st_mode) ? file.st_ino : 0,
                  S_ISSOCK(file.st_mode) ? file.st_ino : 0};

@@ -134,7 +134,7 @@ long create_timerfd(Program& program, Thread& thread, int clock, Word flags) {
     return is_closed(entry.second) && ::close(entry.second.writing_end) == 0;
   });
   int ends[2] = {};
-  struct stat file {};
+  struct stat file{};
   fail_unless(::pipe2(ends, O_CLOEXEC) == 0 && ::fstat(ends[0], &file) == 0, ENFILE);
   ::close(ends[0]);
   const SignalTimer timer{.kind = SignalTimer::kDescriptor,

@@ -116,7 +116,9 @@ struct SqliteWork {
 TEST(ControllerMachine, PollsAndReadsOfThePastCostWhatTheyReturn) {
   storage::OneEngine one;
   EXPECT_TRUE(one.run([&](Yield& yield, World& world) {
-    { expect_ok(Machine(world, "first", nullptr).open(yield)); }  // which sets SQLite up
+    {
+      expect_ok(Machine(world, "first", nullptr).open(yield));
+    }  // which sets SQLite up
     const SqliteWork work;
     Machine machine(world, "db", nullptr);
     expect_ok(machine.open(yield));

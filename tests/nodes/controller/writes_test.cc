@@ -104,9 +104,7 @@ TEST_F(ControllerWrites, WithATtlAreSeenByNoRequestAfterIt) {
       [&] { return value("a/k") != "404"; }, [&] { return !get("/v1/kv/a").empty(); },
       [&] { return !get("/v1/kv")["namespaces"].empty(); },
       [&] { return get("/v1/stats/a")["keys"] != 0; },
-      [&] {
-        return status("POST /v1/increment/a/k", "", {{"If-Match", "*"}}) == 200;
-      }};
+      [&] { return status("POST /v1/increment/a/k", "", {{"If-Match", "*"}}) == 200; }};
   for (const auto& finds : finds_key) {
     put("a/k", "1", {{"type", "int"}, {"ttlMs", 730}});
     const TrueTime written = simulation().now();

@@ -104,9 +104,7 @@ TEST(Quota, AlsoStopsTheClientsOfTheMap) {
 // R-etcd-24
 TEST(Comparison, NamesTheMemberWhoseDataOrLeasesDiffer) {
   const std::vector<std::function<void(mvcc::Backend&)>> changes = {
-      [](mvcc::Backend& records) {
-        records.erase(mvcc::version_key("k1", {Revision(3), 0}));
-      },
+      [](mvcc::Backend& records) { records.erase(mvcc::version_key("k1", {Revision(3), 0})); },
       [](mvcc::Backend& records) { records.erase(mvcc::lease_key(LeaseId(7))); }};
   for (const auto& change : changes) {
     MaintainedStore store({.compare_every = seconds(1)});
@@ -368,8 +366,7 @@ void set_small_budget(World& world, const replica::ReplicaOptions& /*options*/) 
 
 TEST(Responses, OfWatchersHaveARevisionThatExceedsTheBudget) {
   std::shared_ptr<MemoryBudget> budget;
-  MaintainedStore store(
-      {}, [&](World& world, const auto&) { budget = memory_of(world); }, 1);
+  MaintainedStore store({}, [&](World& world, const auto&) { budget = memory_of(world); }, 1);
   store.fill(10, 500 << 10);
   budget->set_limit(4 << 20);
   ASSERT_TRUE(store.erase_all().ok());

@@ -69,10 +69,10 @@ class EagerWorkers final : public Workers {
 // Jobs may use it after the engine has ended. So it must live longer than the node `own`.
 struct ScarceNode {
   ScarceNode(World& own, std::uint64_t seed)
-      : disk(own.disk, seed), workers(own.workers), world{own.self,  own.incarnation, own.clock,
-                                                          own.tasks, own.transport,   own.streams,
-                                                          disk,      own.random,      workers,
-                                                          own.trace} {}
+      : disk(own.disk, seed),
+        workers(own.workers),
+        world{own.self, own.incarnation, own.clock, own.tasks, own.transport, own.streams,
+              disk,     own.random,      workers,   own.trace} {}
 
   ScarceDisk disk;
   EagerWorkers workers;

@@ -76,9 +76,7 @@ void Device::serve(const std::filesystem::path& path, std::promise<pid_t> mounte
     return result_of(::pread(present_device().newest_.get(), into, count, offset));
   };
   calls.write = [](const char*, const char* bytes, std::size_t count, off_t offset,
-                   fuse_file_info*) {
-    return present_device().write({bytes, count}, offset);
-  };
+                   fuse_file_info*) { return present_device().write({bytes, count}, offset); };
   // A loop device calls this only to discard a range, or to write zeros.
   calls.fallocate = [](const char*, int, off_t offset, off_t count, fuse_file_info*) {
     return present_device().clear(offset, count);

@@ -69,7 +69,7 @@ std::set<std::string> words_of(const State& state) {
 State state_of(const fs::path& folder) {
   std::map<std::string, Entry> entries;
   for (const fs::path& path : fs::recursive_directory_iterator(folder)) {
-    struct stat status {};
+    struct stat status{};
     ::lstat(path.c_str(), &status);
     Entry& entry = entries[path.lexically_relative(folder)] = {status.st_mode, status.st_ino};
     if (S_ISLNK(entry.mode)) entry.bytes = fs::read_symlink(path);

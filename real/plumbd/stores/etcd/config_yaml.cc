@@ -32,8 +32,7 @@ constexpr char kSocketSection[] = "socket-options";
 constexpr char kDiscoverySection[] = "discovery-config";
 
 Error bad_config(const YAML::Mark& place, std::string problem) {
-  std::ranges::replace_if(
-      problem, [](unsigned char c) { return c < ' '; }, '?');
+  std::ranges::replace_if(problem, [](unsigned char c) { return c < ' '; }, '?');
   return {Errc::kInvalid, "line " + std::to_string(place.line + 1) + ": " + problem};
 }
 

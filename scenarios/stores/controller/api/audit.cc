@@ -68,8 +68,7 @@ std::uint64_t fingerprint_of(const Command& command) {
 
 std::string shorten(const std::string& text) {
   std::string shown = text.substr(0, kShownBytesMax);
-  std::ranges::replace_if(
-      shown, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(shown, [](char c) { return c < ' ' || c > '~'; }, '?');
   return shown.size() < text.size() ? shown + "..." : shown;
 }
 

@@ -15,7 +15,7 @@ namespace {
 
 // A program may also map a device, or a file that it has removed.
 int open_regular_file(const char* path, char** opened) {
-  struct stat status {};
+  struct stat status{};
   if (path[0] != '/' || ::stat(path, &status) != 0 || !S_ISREG(status.st_mode)) return -1;
   const int file = ::open(path, O_RDONLY | O_CLOEXEC);
   if (file >= 0) *opened = ::strdup(path);

@@ -64,7 +64,7 @@ void stay() {
 }
 
 void handle(int signal, int flags) {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_flags = flags | SA_SIGINFO;
   action.sa_sigaction = [](int, siginfo_t* info, void*) {
     last_signal = *info;

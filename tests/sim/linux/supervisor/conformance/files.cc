@@ -138,8 +138,8 @@ HOST_CASE(symbolic_links_are_followed) {
 }
 
 HOST_CASE(all_stat_calls_agree) {
-  struct stat by_number {};
-  struct statx extended {};
+  struct stat by_number{};
+  struct statx extended{};
   SHOW(fstat(make("f", "abc"), &by_number));
   SHOW(statx(AT_FDCWD, "f", 0, STATX_BASIC_STATS, &extended));
   const struct stat by_name = look("f");
@@ -155,7 +155,7 @@ HOST_CASE(all_stat_calls_agree) {
   while (const dirent* entry = readdir(folder)) {
     if (strcmp(entry->d_name, "f") == 0) SHOW(entry->d_ino == by_name.st_ino);
   }
-  struct statvfs space {};
+  struct statvfs space{};
   SHOW(statvfs(".", &space) == 0 && space.f_bavail > 0 && space.f_bavail <= space.f_blocks);
 }
 
@@ -293,7 +293,7 @@ HOST_CASE(a_removed_file_keeps_its_blocks_while_it_is_open) {
   const int file = make("f", "abc");
   unlink("f");
   SHOW(pwrite(file, "d", 1, 1 << 20) + fsync(file));
-  struct stat open_file {};
+  struct stat open_file{};
   fstat(file, &open_file);
   SHOW(open_file.st_blocks);
   make("g");
@@ -362,7 +362,7 @@ HOST_CASE(each_end_of_a_named_pipe_waits_for_the_other) {
 
 HOST_CASE(a_signal_ends_the_wait_at_a_named_pipe) {
   mkfifo("p", 0600);
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = [](int) {};
   sigaction(SIGALRM, &action, nullptr);
   ualarm(20'000, 20'000);

@@ -25,7 +25,7 @@ inline void print(const char* path) {
 }
 
 inline struct stat look(const char* path) {
-  struct stat file {};
+  struct stat file{};
   lstat(path, &file);
   return file;
 }

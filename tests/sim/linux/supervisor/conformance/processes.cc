@@ -117,7 +117,7 @@ CASE(counts_of_processors_agree) {
 }
 
 CASE(machine_has_memory_and_an_uptime) {
-  struct sysinfo machine {};
+  struct sysinfo machine{};
   sysinfo(&machine);
   SHOW(number_after("MemTotal:", text_of("/proc/meminfo")) * 1024UL <= machine.totalram);
   SHOW((now(CLOCK_BOOTTIME) / (1000 * kMs) - machine.uptime) / 1000);
@@ -145,7 +145,7 @@ CASE(wait_for_a_file_lock) {
   lockf(file, F_LOCK, 0);
   pipe(ends);
   const pid_t child = in_child([] {
-    struct flock lock {};
+    struct flock lock{};
     fcntl(file, F_GETLK, &lock);
     SHOW(lock.l_pid == getppid());
     write(ends[1], "!", 1);

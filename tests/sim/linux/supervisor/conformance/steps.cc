@@ -35,7 +35,7 @@ void in_rounds(Body body) {
 long trap_flag() { return static_cast<long>(__readeflags()) & kTrapFlag; }
 
 void on_signal(int signal, void (*handler)(int, siginfo_t*, void*)) {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_flags = SA_SIGINFO;
   action.sa_sigaction = handler;
   sigaction(signal, &action, nullptr);

@@ -61,7 +61,7 @@ void lock(int which) {
 
 // The lowest address comes three times in a round, with the same registers.
 void print_places_of_signals() {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_flags = SA_SIGINFO;
   action.sa_sigaction = [](int, siginfo_t*, void* context) {
     const greg_t* registers = static_cast<ucontext_t*>(context)->uc_mcontext.gregs;

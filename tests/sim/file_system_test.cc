@@ -540,7 +540,7 @@ Outcomes listed_outcomes(const Work& work, FileSystemRules rules = FileSystemRul
   for (const CrashCase& lost : list_crash_cases(simulation.disk(kOne))) {
     DiskState left = simulation.disk(kOne).copy();
     lose_unsynced(left, lost);
-    if (outcomes.empty()) EXPECT_EQ(hash_files(left), hash_files(simulation.disk(kOne)));
+    EXPECT_TRUE(!outcomes.empty() || hash_files(left) == hash_files(simulation.disk(kOne)));
     outcomes.insert(describe_files(left));
   }
   return outcomes;

@@ -70,7 +70,9 @@ class ServerOnThreads : public ::testing::TestWithParam<std::uint64_t> {
     const std::string name = std::to_string(++draws_);
     const Bytes request = name + " " + padding();
     Reply reply = client.call(yield, "/Store", request, options);
-    if (reply.status.ok()) EXPECT_EQ(reply.message, request);
+    if (reply.status.ok()) {
+      EXPECT_EQ(reply.message, request);
+    }
     ++ends_[reply.status.code];
     const bool is_refused = reply.status.code == GrpcCode::kResourceExhausted ||
                             reply.status.message == "the server is stopping";

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(plumbline VERSION 0.7.0 LANGUAGES CXX)
 
 option(PLUMBLINE_PLANTS "Compile in the known bugs of tests/plants, each behind --plant ID" OFF)
@@ -11,9 +11,11 @@ option(PLUMBLINE_CHECKER_ONLY "Build only the checkers, without the libraries of
 option(PLUMBLINE_CLIENT_ONLY "Build only plumkv, the C++ client of the controller" OFF)
 option(PLUMBLINE_CONSOLE "Build plumbd with the web console; needs npm" ${PROJECT_IS_TOP_LEVEL})
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# No source is a module of C++, and the search for such would compile each file by itself.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   if(NOT CMAKE_BUILD_TYPE)
@@ -39,6 +41,7 @@ else()
   endif()
 endif()
 
+include(cmake/compiler.cmake)
 include(cmake/rooms.cmake)
 include(cmake/tests.cmake)
 # Another project that includes this one (docs/testing/own-system.md) links what is found here.

@@ -3,7 +3,7 @@
 find_package(Threads REQUIRED)
 
 add_library(plumbline_flags INTERFACE)
-target_compile_features(plumbline_flags INTERFACE cxx_std_20)
+target_compile_features(plumbline_flags INTERFACE cxx_std_23)
 
 # Options for the sources of this project, which never reach a project that uses it.
 function(plumbline_private_options)
@@ -31,14 +31,14 @@ if(PLUMBLINE_WERROR)
   plumbline_private_options(-Werror)
 endif()
 plumbline_private_options(-fno-omit-frame-pointer -g1 -ffile-prefix-map=${plumbline_SOURCE_DIR}/=)
-# Diagnostics that g++ 12 raises falsely in the standard library's own headers at -O2.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  plumbline_private_options(-Wno-error=restrict -Wno-restrict -Wno-maybe-uninitialized
-    -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread -Wno-dangling-pointer)
-endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  # g++ raises these falsely in the standard library's own headers at -O2.
+  plumbline_private_options(-Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow
+    -Wno-stringop-overread -Wno-dangling-pointer)
   # It suspects each function that takes a temporary and returns a reference.
   plumbline_private_options(-Wno-dangling-reference)
+  # It collects its garbage only above 1 GiB, which saves time in large units.
+  plumbline_private_options(--param=ggc-min-heapsize=1048576)
 endif()
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # There a source counts as a header, whose classes must not have members of local types.

@@ -7,6 +7,10 @@ set(data ${CMAKE_INSTALL_DATADIR}/plumbline)
 
 # install_program(name component): with the man page and the completion that the program prints.
 function(install_program name component)
+  if(NOT CMAKE_INSTALL_RPATH)
+    # There a Debian package has the C++ library of its compiler.
+    set_target_properties(${name} PROPERTIES INSTALL_RPATH $ORIGIN/../lib/${component}/runtime)
+  endif()
   install(TARGETS ${name} COMPONENT ${component})
   set(made ${CMAKE_CURRENT_BINARY_DIR}/${name})
   install(CODE "

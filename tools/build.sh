@@ -14,12 +14,12 @@ needs_npm() {
 
 # configure PRESET COMPILER: only when the settings have changed. Ninja runs CMake when one of its files has.
 configure() {
-  local options=("-DCMAKE_CXX_COMPILER=$2") linking="-fuse-ld=mold -Wl,--as-needed ${LDFLAGS:-}"
+  local options=("-DCMAKE_CXX_COMPILER=$2" -DCMAKE_LINKER_TYPE=MOLD) linking="-Wl,--as-needed ${LDFLAGS:-}"
   if [ "$IN_USE" = conda ]; then
     options+=("-DCMAKE_PROJECT_INCLUDE=$PWD/cmake/conda.cmake")
   else
     # Other compilers may know warnings that this code has not met.
-    case "$(g++ -dumpversion) $2" in "12 g++" | "12 clang++-16") options+=(-DPLUMBLINE_WERROR=ON) ;; esac
+    case "$(g++ -dumpversion) $2" in 16*" g++" | 16*" $CLANGXX") options+=(-DPLUMBLINE_WERROR=ON) ;; esac
   fi
   options+=("-DCMAKE_EXE_LINKER_FLAGS=$linking")
   local stamp="build/$1/configured" settings="$PWD ${options[*]} $(<CMakePresets.json)"
@@ -28,7 +28,7 @@ configure() {
   rm -f "$stamp" && cmake --fresh --preset "$1" "${options[@]}" && echo "$settings" >"$stamp"
 }
 
-# With huge pages and this allocator, clang needs about a tenth less time. That of conda-forge would crash CMake.
+# With huge pages and this allocator, a compiler needs about a tenth less time. That of conda-forge would crash CMake.
 run_ninja() {
   local allocator=(GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
   [ "$IN_USE" = conda ] || allocator=(LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always)
@@ -39,20 +39,20 @@ run_ninja() {
 choose_compiler() {
   case "$1" in
     portable) use_conda ;;
-    coverage | training | tuned | mutants | gcc) need_apt "the preset $1" ;;
+    asan | fuzz | tsan | coverage | training | tuned | mutants | clang) need_apt "the preset $1" ;;
     *) use_toolchain ;;
   esac
   if [ "$IN_USE" = conda ]; then compiler=$CXX && return; fi
-  local clang
-  clang=$(first_that is_installed "$CLANGS")
-  compiler=${clang/clang/clang++}
+  compiler=$CLANGXX
   case "$1" in
-    asan | fuzz | tsan) install_missing "libclang-rt-${clang#clang-}-dev" ;;
-    coverage | training | tuned) install_missing "libclang-rt-${clang#clang-}-dev" "llvm-${clang#clang-}" ;;
-    clang) ;;
-    mutants) install_missing "python3-$clang" ;;
-    gcc) compiler=g++ ;;
-    *) compiler=${CXX:-$compiler} ;;
+    asan | fuzz | tsan) install_missing "clang-$LLVM" "libclang-rt-$LLVM-dev" ;;
+    coverage | training | tuned) install_missing "clang-$LLVM" "libclang-rt-$LLVM-dev" "llvm-$LLVM" ;;
+    clang) install_missing "clang-$LLVM" ;;
+    debug) compiler=g++ ;; # so that CI parses the changed files with it
+    mutants) install_missing "clang-$LLVM" "python3-clang-$LLVM" ;;
+    *) # A checkout remembers it, because another compiler repeats the whole build.
+      [ -z "${CXX:-}" ] || { mkdir -p build && echo "$CXX" >build/compiler; }
+      compiler=$(cat build/compiler 2>/dev/null || echo g++) ;;
   esac
 }
 
@@ -61,7 +61,7 @@ build() {
   local preset=$1 log="build/$1.log" compiler
   shift
   choose_compiler "$preset"
-  if needs_npm "$@"; then install_program node nodejs && install_program npm npm; fi
+  if needs_npm "$@"; then need_node; fi
   local what=${*:-all}
   [ $# -le 3 ] || what="$# targets"
   mkdir -p build
@@ -90,17 +90,16 @@ build_to_run() {
 # Makes build/tuned/bin/plumbd, which is optimised as a whole with a profile of all five stores. The profile comes from
 # the workloads of the testbed, so that the benchmarks measure a load that it was not trained on.
 build_tuned() {
-  local clang counts=$PWD/build/training/counts
+  local counts=$PWD/build/training/counts
   build release plumbline
   build training plumbd
-  clang=$(first_that is_installed "$CLANGS")
   if [ ! build/tuned/profile -nt build/training/bin/plumbd ]; then
     rm -rf "$counts" build/tuned # Ninja does not know that the objects depend on the profile
     mkdir -p "$counts" build/tuned
     # With %c, the counts also survive a kill. It excludes profiles of values, which the presets turn off.
     LLVM_PROFILE_FILE=$counts/%p%c.profraw build/release/bin/plumbline real tools/training --seed 1 \
       --plumbd build/training/bin/plumbd --out "$counts/runs" >&2
-    "llvm-profdata-${clang#clang-}" merge -o build/tuned/profile "$counts"/*.profraw
+    "llvm-profdata-$LLVM" merge -o build/tuned/profile "$counts"/*.profraw
   fi
   build tuned plumbd plumbctl
 }
@@ -108,17 +107,15 @@ build_tuned() {
 # Makes the system's RocksDB again, in build/rocksdb-tsan/lib. ThreadSanitizer must see its atomic operations: they
 # order the accesses to each object of ours that RocksDB hands from one thread to another.
 build_rocksdb_for_tsan() {
-  local folder=build/rocksdb-tsan clang version
+  local folder=build/rocksdb-tsan version
   need_apt "RocksDB for ThreadSanitizer"
-  install_missing dpkg-dev liblz4-dev
-  clang=$(first_that is_installed "$CLANGS")
-  install_missing "libclang-rt-${clang#clang-}-dev"
+  install_missing dpkg-dev liblz4-dev "clang-$LLVM" "libclang-rt-$LLVM-dev"
   version=$(dpkg-query -W -f='${source:Upstream-Version}' librocksdb-dev)
   if [ ! -d "$folder/rocksdb-$version" ]; then
     rm -rf "$folder"
     fetch_from_debian "$folder" deb-src "$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" source rocksdb
   fi
-  { cmake -G Ninja -S "$folder/rocksdb-$version" -B "$folder/lib" "-DCMAKE_CXX_COMPILER=${clang/clang/clang++}" \
+  { cmake -G Ninja -S "$folder/rocksdb-$version" -B "$folder/lib" "-DCMAKE_CXX_COMPILER=$CLANGXX" \
     -DCMAKE_BUILD_TYPE=Release "-DCMAKE_CXX_FLAGS_RELEASE=-DNDEBUG -w -fsanitize=thread" -DCMAKE_UNITY_BUILD_BATCH_SIZE=40 \
     -D{CMAKE_UNITY_BUILD,PORTABLE,USE_RTTI,WITH_LZ4}=ON -DWITH_{GFLAGS,LIBURING}=OFF &&
     run_ninja -C "$folder/lib" rocksdb-shared; } 2>&1 | tools/progress "building RocksDB (tsan)" "$folder.log" ||

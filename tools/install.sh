@@ -59,7 +59,7 @@ try_to_install() {
 
 install_missing() { try_to_install "$@" || refuse "$APT_PROBLEM; this command needs: ${*//|/ or }"; }
 
-# install_program PROGRAM PACKAGE: Node.js from another source brings an npm that Debian's package would conflict with.
+# install_program PROGRAM PACKAGE: unless the program is on the PATH, as with conda-forge's toolchain.
 install_program() {
   command -v "$1" >/dev/null || try_to_install "$2" || refuse "$APT_PROBLEM; install $2, or run ./dev toolchain conda"
 }

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034  # the other parts of ./dev read these variables
-# Part of ./dev: takes the compiler and the libraries from apt, or from conda-forge where apt cannot serve.
+# Part of ./dev: takes this system's compiler and the libraries of apt, or else both from conda-forge.
 
-# Debian 12 is tested with clang 16. Ubuntu offers it too, but beside a later libstdc++ than it was made for.
-CLANGS="clang-19|clang-18"
-if grep -qs '^12' /etc/debian_version; then CLANGS="clang-16|$CLANGS"; fi
+# The linters, the fuzzers, the sanitizers and the profiles come from this release of LLVM.
+LLVM=22
+CLANGXX=clang++-$LLVM
 
 CONDA_TOOLCHAIN=$PWD/build/conda/toolchain
 CHOICE=build/toolchain # the file in which a checkout remembers its toolchain
@@ -47,16 +47,31 @@ use_conda() {
   [ "$HOSTTYPE" = x86_64 ] || pinned=("${pinned[@]/linux-64/linux-$HOSTTYPE}")
   create_from_conda "$CONDA_TOOLCHAIN" "${pinned[@]}"
   PATH_FOR_PROGRAMS=$PATH:$CONDA_TOOLCHAIN/bin
-  export PATH=$CONDA_TOOLCHAIN/bin:$PATH CXX=$CONDA_TOOLCHAIN/bin/clang++
+  export PATH=$CONDA_TOOLCHAIN/bin:$PATH CXX=$CONDA_TOOLCHAIN/bin/$HOSTTYPE-conda-linux-gnu-g++
   IN_USE=conda PYTHON=("$CONDA_TOOLCHAIN/bin/python3" -B)
 }
+
+# has_tool PROGRAM NAME VERSION: fails, with the reason in APT_PROBLEM, if the PATH has only an older one, or none.
+has_tool() {
+  local found=none
+  if [[ $("$1" --version 2>/dev/null) =~ [\ v]([0-9]+)\.([0-9]+)\.[0-9]+ ]]; then
+    found=${BASH_REMATCH[1]}.${BASH_REMATCH[2]}
+    ((BASH_REMATCH[1] * 100 + BASH_REMATCH[2] < ${3%.*} * 100 + ${3#*.})) || return 0
+  fi
+  APT_PROBLEM="a build needs $2 $3 or later, but the PATH has $found"
+  return 1
+}
+
+try_apt() { has_tool g++ GCC 16.1 && has_tool cmake CMake 4.4 && try_to_install "${PACKAGES[@]}"; }
+
+need_node() { has_tool node Node.js 26.0 || refuse "$APT_PROBLEM; install it, or run ./dev toolchain conda"; }
 
 # Installs the toolchain if necessary. Without a choice, apt has the first try.
 use_toolchain() {
   [ -z "$IN_USE" ] || return 0
   local chosen=""
   [ ! -f $CHOICE ] || chosen=$(<$CHOICE)
-  if [ "$chosen" != conda ] && try_to_install "${PACKAGES[@]}" "$CLANGS"; then IN_USE=apt && return; fi
+  if [ "$chosen" != conda ] && try_apt; then IN_USE=apt && return; fi
   [ "$chosen" != apt ] || refuse "$APT_PROBLEM; to build without apt, run ./dev toolchain conda"
   if [ "$chosen" != conda ]; then
     find_conda >/dev/null || refuse "$APT_PROBLEM; to build with conda-forge's packages, $GET_CONDA"
@@ -70,7 +85,7 @@ use_toolchain() {
 choose_toolchain() {
   case "$*" in
     "") use_toolchain && echo "$IN_USE" && return ;;
-    apt) install_missing "${PACKAGES[@]}" "$CLANGS" ;;
+    apt) try_apt || refuse "$APT_PROBLEM; docs/start/installing.md says what a checkout needs" ;;
     conda) use_conda ;;
     *) refuse "./dev toolchain takes apt or conda, not $*" ;;
   esac

@@ -11,7 +11,7 @@ env:
   # from a fork gets no variables.
   # Without a URL, the folder packages/ must have the Debian packages, or the image must have libplumbline-dev.
   PLUMBLINE_ARCHIVE: ${{ vars.PLUMBLINE_ARCHIVE || '' }}
-  BUILD: apt-get update && ./dev build release plumbline
+  BUILD: apt-get install -y pipx && pipx install --global cmake && ./dev build release plumbline
   PROGRAM: build/release/bin/plumbline
   SCENARIOS: ""
   REGRESSIONS: scenarios/regressions
@@ -25,7 +25,7 @@ jobs:
   night:
     runs-on: ubuntu-latest
     container:
-      image: debian:12
+      image: debian:forky
       # `sim --bin` needs the first option, because Docker's default profile keeps addresses random. `sim --server`
       # needs all three: AppArmor forbids mount, and Ubuntu restricts the user namespaces of unprivileged processes.
       options: --security-opt seccomp=unconfined --security-opt apparmor=unconfined --cap-add SYS_ADMIN

@@ -25,7 +25,7 @@ jobs:
         with:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
-      - run: ./dev packages
+      - run: tools/install_compiler && ./dev packages
       - run: tar -xf out/packages/*.tar.gz -C /tmp && cd /tmp/plumbline-*-linux-* && bin/plumbline doctor && bin/plumbline doctor --server
       - env:
           GH_TOKEN: ${{ github.token }}

@@ -22,7 +22,7 @@ function(_plumbline_add_targets)
     "/lib(absl|archive|boost|dw|elf|expat|fmt|nettle|protobuf|sqlite|stdc|utf8)[^/]*$")
 
   add_library(plumbline::checker INTERFACE IMPORTED)
-  target_compile_features(plumbline::checker INTERFACE cxx_std_20)
+  target_compile_features(plumbline::checker INTERFACE cxx_std_23)
   target_compile_definitions(plumbline::checker INTERFACE PLUMBLINE_VERSION="${plumbline_VERSION}")
   target_include_directories(plumbline::checker INTERFACE "${root}/include/plumbline")
   target_link_libraries(plumbline::checker INTERFACE -Wl,--start-group ${modules} -Wl,--end-group

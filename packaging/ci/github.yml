@@ -14,7 +14,7 @@ jobs:
   seeds:
     runs-on: ubuntu-latest
     container:
-      image: debian:12
+      image: debian:forky
       # Only `sim --bin` needs this: Docker's default profile keeps addresses random.
       options: --security-opt seccomp=unconfined
     strategy:
@@ -42,7 +42,7 @@ jobs:
     needs: seeds
     if: always()
     runs-on: ubuntu-latest
-    container: debian:12
+    container: debian:forky
     permissions:
       contents: read
       checks: write

@@ -8,7 +8,7 @@ variables:
 
 default:
   # For `sim --bin`, a Docker runner needs security_opt = ["seccomp=unconfined"] in its config.toml.
-  image: debian:12
+  image: debian:forky
   # Set the variable PLUMBLINE_ARCHIVE of your repository to the URL of Plumbline's archive. Without it, the folder
   # packages/ must have the Debian packages, or the image must have libplumbline-dev.
   before_script:

@@ -25,7 +25,7 @@ jobs:
   night:
     runs-on: ubuntu-latest
     container:
-      image: debian:12
+      image: debian:forky
       # `sim --bin` needs the first option, because Docker's default profile keeps addresses random. `sim --server`
       # needs all three: AppArmor forbids mount, and Ubuntu restricts the user namespaces of unprivileged processes.
       options: --security-opt seccomp=unconfined --security-opt apparmor=unconfined --cap-add SYS_ADMIN

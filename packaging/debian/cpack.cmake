@@ -35,6 +35,20 @@ debian_package(plumbline devel plumbline)
 debian_package(plumbd database plumbd)
 debian_package(libplumbline-dev libdevel libraries plumkv)
 
+# Debian 12 and 13 have an older C++ library than the programs need.
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so
+  OUTPUT_VARIABLE runtime OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+file(REAL_PATH ${runtime} runtime)
+foreach(name plumbline plumbd)
+  install(CODE "
+    set(folder \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/lib/${name}/runtime\")
+    file(MAKE_DIRECTORY \${folder})
+    execute_process(COMMAND ${CMAKE_STRIP} --strip-unneeded -o \${folder}/libstdc++.so.6 ${runtime}
+      COMMAND_ERROR_IS_FATAL ANY)
+    file(CHMOD \${folder}/libstdc++.so.6 PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)"
+    COMPONENT debian_${name} EXCLUDE_FROM_ALL)
+endforeach()
+
 set(CPACK_DEBIAN_PLUMBLINE_PACKAGE_SUGGESTS
   "plumbd, libplumbline-dev, e2fsprogs, iproute2, nftables, nodejs, python3")
 set(CPACK_DEBIAN_PLUMBD_PACKAGE_DEPENDS adduser)
@@ -46,7 +60,7 @@ string(JOIN ", " CPACK_DEBIAN_LIBPLUMBLINE-DEV_PACKAGE_DEPENDS
   libboost-context${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev
   libarchive-dev libdw-dev libexpat1-dev libfmt-dev libnghttp2-dev libprotobuf-dev librocksdb-dev
   libsqlite3-dev libssl-dev nettle-dev nlohmann-json3-dev zlib1g-dev)
-set(CPACK_DEBIAN_LIBPLUMBLINE-DEV_PACKAGE_RECOMMENDS "cmake, g++, make")
+set(CPACK_DEBIAN_LIBPLUMBLINE-DEV_PACKAGE_RECOMMENDS "cmake (>= 4.3), g++ (>= 4:16), make")
 set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON)
 set(CPACK_DEBIAN_LIBPLUMBLINE-DEV_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_LIST_DIR}/triggers)
 

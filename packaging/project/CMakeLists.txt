@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.3...4.4)  # the image of the jobs for CI has 4.3
 project(lock-service CXX)
 
 find_package(plumbline 0.3 CONFIG)

@@ -1,4 +1,4 @@
 plumbline_room(scenarios_campaign DEPS plumbline_reports scenarios_failures scenarios_run
   scenarios_swarm sim_descriptors sim_stack)
 find_package(SQLite3 REQUIRED)
-target_link_libraries(scenarios_campaign PRIVATE SQLite::SQLite3)
+target_link_libraries(scenarios_campaign PRIVATE SQLite3::SQLite3)

@@ -68,21 +68,9 @@ class InDebian(WithArchive):
     def words_for(self, *words):
         return self.in_root("cd /; exec " + shlex.join([*VARIABLES, *words]), debian_test.USER)
 
-    def check_template(self):
-        """Last, because it installs a compiler."""
-        shutil.copy(self.archive, self.root / "archive.tar.gz")
-        self.inside(f"'/{PLACE}/bin/plumbline' new project")
-        recipe = self.root / "empty/project/.gitlab-ci.yml"
-        for line in shell_lines(recipe, "\ndefault:", "\nnight:"):
-            self.inside(f"export PLUMBLINE_ARCHIVE=file:///archive.tar.gz; cd project; {line}")
-        told = self.inside("project/build/lock-service sim --seeds 10 --out /tmp/own", code=1)
-        self.assertIn("VIOLATION  one holder", told.stdout)
-        self.check_hashes("own", 10)
-
-    def test_it_simulates_serves_and_builds_a_project(self):
+    def test_it_simulates_and_serves(self):
         self.check_seeds()
         self.check_cluster()
-        self.check_template()
 
 
 class Debian12(InDebian, debian_test.InNewDebian):
@@ -91,6 +79,20 @@ class Debian12(InDebian, debian_test.InNewDebian):
 
 class Debian13(InDebian, debian_test.InNewDebian):
     suite = "trixie"
+
+
+class Debian14(InDebian, debian_test.InNewDebian):
+    suite = "forky"
+
+    def test_the_template_for_ci_builds_a_project(self):
+        shutil.copy(self.archive, self.root / "archive.tar.gz")
+        self.inside(f"'/{PLACE}/bin/plumbline' new project")
+        recipe = self.root / "empty/project/.gitlab-ci.yml"
+        for line in shell_lines(recipe, "\ndefault:", "\nnight:"):
+            self.inside(f"export PLUMBLINE_ARCHIVE=file:///archive.tar.gz; cd project; {line}")
+        told = self.inside("project/build/lock-service sim --seeds 10 --out /tmp/own", code=1)
+        self.assertIn("VIOLATION  one holder", told.stdout)
+        self.check_hashes("own", 10)
 
 
 class OnlyGlibc(installed.Case):

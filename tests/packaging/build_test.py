@@ -1,6 +1,5 @@
 """Builds and tests the sources in a new Debian, as a new user would: build_test.py SOURCES CASE.
-The variable DEBIAN_SUITE names the release, such as trixie. `WithConda` takes its micromamba from
-the variable MICROMAMBA.
+The variable DEBIAN_SUITE names the release, such as trixie. MICROMAMBA is as for debian_test.py.
 
 Needs root, for mmdebstrap and chroot, and this machine's sources of Debian.
 """
@@ -13,16 +12,9 @@ import subprocess
 import debian_test
 from support import installed
 
-AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
-
 
 class WithSources(debian_test.InNewDebian):
     suite = os.environ.get("DEBIAN_SUITE", debian_test.OWN_SUITE)
-
-    def copy_in(self, source, name, **options):
-        copy = self.root / name.lstrip("/")
-        copy.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(source, copy, **options)
 
     def setUp(self):
         """With the changes that are not committed yet, and without what Git ignores."""
@@ -32,9 +24,7 @@ class WithSources(debian_test.InNewDebian):
         for name in names:
             if os.path.lexists(self.build / name):
                 self.copy_in(self.build / name, f"plumbline/{name}", follow_symlinks=False)
-        # Behind a proxy, downloads must trust what this machine trusts. apt rewrites the first.
-        self.copy_in(AUTHORITIES, AUTHORITIES)
-        self.copy_in(AUTHORITIES, "authorities.crt")
+        self.copy_in(debian_test.AUTHORITIES, "authorities.crt")  # for npm; apt rewrites the other
 
     def expect_success(self, line, user="root"):
         # Paths in this machine's other variables mean nothing in the new system.
@@ -48,6 +38,7 @@ class WithSources(debian_test.InNewDebian):
 
 class WithApt(WithSources):
     def test_the_storage_works_and_seeds_are_deterministic(self):
+        self.install_compiler()
         self.expect_success("./dev sim --seeds 100 --check-determinism 100%")
         self.expect_success("./dev plumbd --version && ./dev plumbctl --version")
         self.expect_success("./dev build release test_nodes_storage")
@@ -81,7 +72,7 @@ class WithLibraries(debian_test.InNewDebian):
 class WithConda(WithSources):
     def test_the_first_command_needs_neither_root_nor_a_compiler(self):
         self.inside("! command -v c++ && ! command -v python3 && ! command -v sudo")
-        self.copy_in(os.environ["MICROMAMBA"], "usr/bin/micromamba")
+        self.give_micromamba()
         self.inside(f"chown -R {debian_test.USER} /plumbline")
         self.expect_success("./dev sim", debian_test.USER)
         self.assertTrue((self.root / "plumbline/out/suite.html").exists())

@@ -10,7 +10,7 @@ from support import installed
 import support
 
 WARNINGS = "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Wconversion -Werror"
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(consumer CXX)
 {}
 add_executable(consumer main.cc)

@@ -2,7 +2,8 @@
 debian_test.py PACKAGES [CASE], where PACKAGES is the folder of the .deb files.
 
 Needs root, for mmdebstrap and chroot, and this machine's sources of Debian. `Upgrade` takes the
-packages of an earlier commit from the folder in the variable EARLIER_PACKAGES.
+packages of an earlier commit from the folder in the variable EARLIER_PACKAGES. The compiler comes
+from conda-forge, through the program that the variable MICROMAMBA names.
 """
 
 import atexit
@@ -21,6 +22,7 @@ from support.pages import commands_in, missing_line
 
 OWN_SUITE = platform.freedesktop_os_release()["VERSION_CODENAME"]
 USER = "newcomer"
+AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
 
 
 def debian_sources(suite):
@@ -28,9 +30,9 @@ def debian_sources(suite):
     files = [pathlib.Path("/etc/apt/sources.list"),
              pathlib.Path("/etc/apt/sources.list.d/debian.sources")]
     texts = {file.name: file.read_text() for file in files if file.exists()}
-    if suite == "unstable":  # which has no suites for updates or security
+    if suite in ("forky", "unstable"):  # which have no suites for updates or security
         mirror = re.search(r"(?m)^(?:URIs:|deb) .*?(\w+://\S+)", "".join(texts.values()))[1]
-        return {"sources.list": f"deb {mirror} unstable main\n"}
+        return {"sources.list": f"deb {mirror} {suite} main\n"}
     return {name: text.replace(OWN_SUITE, suite) for name, text in texts.items()}
 
 
@@ -71,10 +73,27 @@ class InNewDebian(installed.Case):
         """The words of a command that runs the line in the new system, with a /proc of its own."""
         return ["unshare", f"--mount-proc={self.root}/proc", "chroot", f"--userspec={user}",
                 self.root, "sh", "-c",
-                f"export PATH=/usr/sbin:/usr/bin HOME=~{user}; cd /empty; {line}"]
+                f"export PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=~{user}; cd /empty; {line}"]
 
     def inside(self, line, code=0):
         return self.call(*self.in_root(line), code=code)
+
+    def copy_in(self, source, name, **options):
+        copy = self.root / name.lstrip("/")
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(source, copy, **options)
+
+    def give_micromamba(self):
+        self.assertTrue(os.environ["MICROMAMBA"], "this test needs micromamba on the PATH")
+        self.copy_in(os.environ["MICROMAMBA"], "usr/bin/micromamba")
+        # Behind a proxy, downloads must trust what this machine trusts.
+        self.copy_in(AUTHORITIES, AUTHORITIES)
+
+    def install_compiler(self):
+        self.give_micromamba()
+        for name in ("install_compiler", "toolchain.txt"):
+            self.copy_in(installed.ROOT / "tools" / name, f"tools/{name}")
+        self.inside("/tools/install_compiler && apt-get install -y libc6-dev make")
 
     def install_packages(self, folder, *names):
         shutil.rmtree(self.root / "packages", ignore_errors=True)
@@ -115,6 +134,7 @@ class FirstRun(InNewDebian):
         self.assertRegex(told, r"\nring +20 +20 ")
         self.purge("plumbline")
 
+        self.install_compiler()
         began = time.monotonic()
         self.inside("rm -r out")
         self.follow("docs/start/first-run.md", packages_in=".")

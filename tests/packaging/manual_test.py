@@ -13,7 +13,7 @@ from support.pages import FENCE
 
 HEADERS_MAX = 200
 PROGRAMS = ("plumbctl", "plumbd", "plumbline")
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(manual CXX)
 find_package(plumkv 0.3 REQUIRED)
 foreach(component checker testbed embed partition)

@@ -84,7 +84,7 @@ class Tree(unittest.TestCase):
         self.source("caller/main.cc", includes + "int main() {\n" + calls + "}\n")
         program = self.root / "program"
         compiler = os.environ.get("CXX", "c++")
-        subprocess.run([compiler, "-std=c++20", "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-I", self.root / "woven",
+        subprocess.run([compiler, "-std=c++23", "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-I", self.root / "woven",
                         "-o", program, self.root / "caller/main.cc"], check=True)
         output = subprocess.run([program], check=True, capture_output=True, text=True)
         return [int(number) for number in output.stdout.split()]

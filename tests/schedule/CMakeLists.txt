@@ -37,8 +37,8 @@ set(sanitized_in_ci "test_nodes_(base|fiber)" "test_network_http[12]" "fuzz_(htt
 set(threads test_real test_embed.* test_nodes_storage operating_day front_threads front_tls
   etcd_etcdctl etcd_gateway controller)
 set(fuzz fuzz_.*)
-# This runs with the programs of g++. `./dev test builds` compares its seeds.
-set(gcc operating_day)
+# This runs with the programs of clang. `./dev test builds` compares its seeds.
+set(clang operating_day)
 
 # These start servers or browsers, and wait for most of their time.
 set(processes .*_in_a_browser controller released released_data_.* sdk grpcio ring .*_bench
@@ -69,7 +69,7 @@ function(labels_of out test)
       break()
     endif()
   endforeach()
-  foreach(label sanitized sanitized_in_ci threads fuzz gcc processes serial installs long)
+  foreach(label sanitized sanitized_in_ci threads fuzz clang processes serial installs long)
     is_in(matches ${test} ${${label}})
     is_in(is_excepted ${test} ${${label}_except})
     if(matches AND NOT is_excepted)

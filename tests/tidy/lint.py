@@ -70,10 +70,10 @@ def tidy(root, build, number, entry, files):
     (folder / "compile_commands.json").write_text(json.dumps([entry]), encoding="utf-8")
     wanted = "|".join(re.escape(path) for path in files)
     done = subprocess.run(
-        ["clang-tidy", "--quiet", f"-p={folder}", f"--config-file={root}/.clang-tidy",
+        ["clang-tidy-22", "--quiet", f"-p={folder}", f"--config-file={root}/.clang-tidy",
          f"--header-filter=^{re.escape(str(root))}/({wanted})$",
-         "--extra-arg=-Wno-unknown-warning-option", f"--extra-arg=-isystem{build}/generated",
-         str(source)],
+         "--extra-arg=-Wno-unknown-warning-option", "--extra-arg=-Qunused-arguments",
+         f"--extra-arg=-isystem{build}/generated", str(source)],
         capture_output=True, text=True, check=False)
     return "" if done.returncode == 0 else done.stdout.replace(f"{root}/", "") or done.stderr
 
@@ -92,7 +92,7 @@ def main():
     files = linted(root)
     if not files:
         return 0
-    failed = subprocess.run(["clang-format", "--dry-run", "-Werror", *files], cwd=root,
+    failed = subprocess.run(["clang-format-22", "--dry-run", "-Werror", *files], cwd=root,
                             check=False).returncode != 0
     if commits is not None:
         recent = changed(root, commits)

@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(small NONE)
 file(APPEND ${CMAKE_SOURCE_DIR}/configured "${CMAKE_CXX_COMPILER} ${CMAKE_UNITY_BUILD}\\n")
 add_custom_command(OUTPUT bin/made COMMAND ln -sf /bin/cat bin/plumbctl COMMAND touch bin/made)
@@ -74,9 +74,9 @@ class Dev(InProject):
         self.assertIn("building plumbctl (quick): 1 of 1 steps", result.stderr)
 
     def test_only_other_settings_configure_again(self):
-        for compiler in ("one", "one", "other"):
+        for compiler in ("", "one", "one", "", "other"):
             self.assertEqual(self.call("./dev", "plumbctl", CXX=compiler).returncode, 0)
-        self.assertEqual(self.lines_of("configured"), ["one ON", "other ON"])
+        self.assertEqual(self.lines_of("configured"), ["g++ ON", "one ON", "other ON"])
 
     def test_a_failed_build_shows_the_error_and_the_log(self):
         result = self.call("./dev", "sim")

@@ -50,7 +50,7 @@ class Draw(InFolder):
         mutants = self.draw(100, 1)
         program, counters = self.root / "program", self.root / "counters"
         subprocess.run(
-            [COMPILER, "-std=c++20", f"-I{draw.ROOT}", "-xc++", "-", "-o", program],
+            [COMPILER, "-std=c++23", f"-I{draw.ROOT}", "-xc++", "-", "-o", program],
             check=True,
             input=draw.woven_copies(self.sources, mutants)["nodes/a.cc"].encode(),
         )

@@ -7,7 +7,7 @@ import unittest
 from dev_test import InProject
 from support import ROOT
 
-COMPILER = next(filter(shutil.which, ("clang++-16", "clang++-19", "clang++-18")))
+COMPILER = "clang++-22"  # which uses precompiled headers
 # The settings of ccache and the function for precompiled headers are those of the real build.
 REAL = (ROOT / "CMakeLists.txt").read_text("utf-8").partition("include(cmake/rooms.cmake)")[0]
 REAL += (ROOT / "cmake/compile_time.cmake").read_text("utf-8").partition("\nif(")[0]

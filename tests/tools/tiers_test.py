@@ -10,7 +10,7 @@ from support import ROOT, given, main
 from tools.tiers import catalog, release
 from tools.tiers.runner import FAILED, PASSED, SKIPPED, Result, Runner
 
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(plumbline NONE)
 enable_testing()
 include(cmake/tests.cmake)

@@ -8,6 +8,8 @@ from dev_test import ROOT, InProject
 
 BASICS = ("bash", "cat", "dirname", "env", "flock", "getconf", "grep", "ln", "mkdir", "nproc", "rm",
           "tail", "touch", "uname")
+VERSIONS = {"g++": "g++ (Debian 16.1.0-3) 16.1.0", "cmake": "cmake version 4.10.0",
+            "node": "v26.0.0"}
 TOOLS = " ".join([shutil.which("cmake"), shutil.which("ninja"), "/usr/bin/python3"])
 CONDA = f"""echo "${{0##*/}} $*" >>created
 mkdir -p "$4/bin" && ln -s {TOOLS} "$4/bin"
@@ -15,7 +17,7 @@ mkdir -p "$4/bin" && ln -s {TOOLS} "$4/bin"
 
 
 class BareSystem(InProject):
-    """It has no package, and only the programs in BASICS."""
+    """It has no package, and only the programs in BASICS and VERSIONS."""
 
     def setUp(self):
         super().setUp()
@@ -24,6 +26,8 @@ class BareSystem(InProject):
         self.bin.mkdir()
         for name in BASICS:
             (self.bin / name).symlink_to(shutil.which(name))
+        for name, text in VERSIONS.items():
+            self.give(name, f"echo '{text}'")
 
     def give(self, name, script):
         (self.bin / name).unlink(missing_ok=True)
@@ -54,8 +58,8 @@ class BareSystem(InProject):
             self.dev("plumbctl")
         created = self.lines_of("created")
         self.assertEqual([line.split()[0] for line in created], ["conda", "mamba", "micromamba"])
-        self.assertRegex(created[0], "--override-channels --channel conda-forge clangxx==.*for-con")
-        self.assertIn("build/conda/toolchain/bin/clang++", self.lines_of("configured")[0])
+        self.assertRegex(created[0], "--override-channels --channel conda-forge gxx_.*for-con")
+        self.assertRegex(self.lines_of("configured")[0], r"build/conda/toolchain/bin/\S+-g\+\+ ")
 
     def test_an_installation_that_has_failed_is_repeated(self):
         self.give("conda", 'mkdir -p "$4"; echo no network; exit 1')
@@ -67,12 +71,24 @@ class BareSystem(InProject):
         for name, script in (("conda", CONDA), ("apt-get", ""), ("apt-cache", ""),
                              ("sudo", "exit 1")):
             self.give(name, script)
-        for user, reason in ((1000, "needs root"), (0, "offers no g++")):
+        for user, reason in ((1000, "needs root"), (0, "offers no binutils")):
             self.give("id", f"echo {user}")
             self.assertIn(reason, self.dev("toolchain").stderr)
             again = self.dev("toolchain")
             self.assertEqual((again.stdout, again.stderr), ("conda\n", ""))
             shutil.rmtree(self.path / "build")
+
+    def test_an_older_tool_is_named(self):
+        shutil.copy(self.path / "dpkg-query", self.bin)
+        self.give("node", "echo v24.21.0")
+        self.assertRegex(self.dev("plumbd", status=2).stderr, "needs Node.js 26.0.* has 24.21")
+        for name, text, needed in (("cmake", "cmake version 4.3.4", "CMake 4.4.* has 4.3"),
+                                   ("g++", "g++ (Debian 12.2.0-14) 12.2.0", "GCC 16.1.* has 12.2")):
+            self.give(name, f"echo '{text}'")
+            (line,) = self.dev("sim", status=2).stderr.splitlines()
+            self.assertRegex(line, f"needs {needed};.*micromamba")
+        self.give("conda", CONDA)
+        self.assertEqual(self.dev("toolchain").stdout, "conda\n")
 
     def test_a_choice_is_remembered_unless_it_fails(self):
         shutil.copy(self.path / "dpkg-query", self.bin)

@@ -35,7 +35,7 @@ class Mutant:
 class Parser:
     def __init__(self, root: Path, flags: list[str]) -> None:
         self.root = root
-        self.flags = ["-std=c++20", "-w", f"-I{root}", *flags]
+        self.flags = ["-std=c++23", "-w", f"-I{root}", *flags]
         self.index = Index.create(excludeDecls=True)
 
     def parse(self, path: Path) -> TranslationUnit:

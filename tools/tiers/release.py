@@ -47,7 +47,7 @@ def run_sanitizers(runner: Runner) -> None:
 
 
 # The first steps mostly wait for processes, so these builds run beside them.
-LATER_BUILDS = ("quick plumbline", "plants plumbline", "gcc plumbline plumbd plumbctl",
+LATER_BUILDS = ("quick plumbline", "plants plumbline", "clang plumbline plumbd plumbctl",
                 "asan plumbline plumbd plumbctl fuzzers")
 STEPS = {
     "hosts": run_commands("test hosts"),
@@ -60,7 +60,7 @@ STEPS = {
                                 "sim scenarios/suites/smoke --seeds 1 --out out/regressions"
                                 " --regressions scenarios/regressions"),
     "builds": run_commands("test builds"),
-    "gcc": run_labelled("gcc", "gcc"),
+    "clang": run_labelled("clang", "clang"),
     "plants": run_commands("measure plants --starts 1 --seeds 5000"),
     "sanitizers": run_sanitizers,
     "threads": run_threads,

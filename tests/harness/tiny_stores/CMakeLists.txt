@@ -1,5 +1,5 @@
 add_executable(tiny_store main.cc engines.cc)
-target_compile_features(tiny_store PRIVATE cxx_std_20)
+target_compile_features(tiny_store PRIVATE cxx_std_23)
 target_compile_options(tiny_store PRIVATE -O0)
 target_include_directories(tiny_store PRIVATE ${plumbline_SOURCE_DIR})
 target_link_libraries(tiny_store PRIVATE Threads::Threads)
@@ -8,7 +8,7 @@ plumbline_script(faults PROGRAMS $<TARGET_FILE:tiny_store>)
 plumbline_script(crashes PROGRAMS $<TARGET_FILE:tiny_store> CASES AtCalls Points Long)
 
 add_executable(tiny_races races.cc)
-target_compile_features(tiny_races PRIVATE cxx_std_20)
+target_compile_features(tiny_races PRIVATE cxx_std_23)
 target_compile_options(tiny_races PRIVATE -O0)
 target_link_libraries(tiny_races PRIVATE Threads::Threads)
 plumbline_script(races PROGRAMS $<TARGET_FILE:tiny_store> $<TARGET_FILE:tiny_races>

@@ -9,14 +9,13 @@ import shutil
 import members
 from support import ROOT, main
 
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(outside CXX)
 {}
 add_executable(outside outside.cc)
 target_link_libraries(outside PRIVATE plumkv::plumkv)
 """
-CLANGS = ("clang++-16", "clang++-19", "clang++-18")
-COMPILERS = ("g++", next(filter(shutil.which, CLANGS), "clang++"))
+COMPILERS = ("g++", "clang++-22")
 
 
 class Outside(members.Case):

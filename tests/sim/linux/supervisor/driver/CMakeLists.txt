@@ -7,7 +7,7 @@ endif()
 if(SECCOMP_INCLUDE)
   # Without the flags of the tree, because the sanitizers make calls that the supervisor refuses.
   add_executable(spinner spinner.cc)
-  target_compile_features(spinner PRIVATE cxx_std_20)
+  target_compile_features(spinner PRIVATE cxx_std_23)
   target_compile_options(spinner PRIVATE -O2)
   target_link_libraries(spinner PRIVATE Threads::Threads)
 endif()

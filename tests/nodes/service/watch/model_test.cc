@@ -175,7 +175,7 @@ class Client {
 
   void check_promise(const Watcher& watcher, Revision up_to) const {
     const auto missing = next_event(watcher);
-    RC_ASSERT(!missing || missing->first.revision > up_to);
+    if (missing) RC_ASSERT(missing->first.revision > up_to);
   }
 
   Store& store_;

@@ -272,7 +272,8 @@ TEST_F(Files, AKillKeepsSocketFilesAndNumbers) {
   EXPECT_NE(before.find("s socket"), before.npos) << before;
   simulation.kill(kServer);
   EXPECT_EQ(run(list), before);
-  EXPECT_EQ(run("stat -c %i a; rm a"), run("touch c; stat -c %i c"));
+  const std::string freed = run("stat -c %i a; rm a");
+  EXPECT_EQ(run("touch c; stat -c %i c"), freed);
 }
 
 TEST_F(Files, NamesAreListedInNoOrderOfTheirOwn) {

@@ -72,7 +72,9 @@ merge_modules(testbed10 checker_sessions scenarios_map scenarios_cli)
 find_cold_targets()
 
 set_property(TARGET ${cold_targets} APPEND PROPERTY COMPILE_OPTIONS -O0 -w)
-set_property(TARGET ${cold_targets} APPEND PROPERTY COMPILE_DEFINITIONS PLUMBLINE_QUICK=1)
+# Without optimisation, the C++ library would turn on its own checks.
+set_property(TARGET ${cold_targets} APPEND PROPERTY COMPILE_DEFINITIONS PLUMBLINE_QUICK=1
+  _GLIBCXX_NO_ASSERTIONS)
 set_property(TARGET ${cold_targets} PROPERTY PLUMBLINE_COLD ON)
 set_property(TARGET ${cold_targets} PROPERTY POSITION_INDEPENDENT_CODE)
 

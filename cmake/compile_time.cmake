@@ -87,7 +87,8 @@ elseif(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT PLUMBLINE_SANITIZE)
   # clang needs as long for -O1 as for -O2.
   set(level -O1)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    set(level -Oz)
+    # The C++ library asks to unroll some loops, which this level does not do.
+    set(level -Oz -Wno-pass-failed)
   endif()
   set_property(TARGET ${cold_targets} APPEND PROPERTY COMPILE_OPTIONS ${level})
   set_property(TARGET ${cold_targets} PROPERTY PLUMBLINE_COLD ON)

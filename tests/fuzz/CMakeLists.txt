@@ -44,7 +44,7 @@ if(TARGET network_http2)
   target_link_libraries(fuzz_text PRIVATE nlohmann_json::nlohmann_json Boost::headers)
   # Of the reports, only the reader of traces is compiled again.
   set(reader trace_reader.cc trace_details.cc trace_lines.cc record_text.cc)
-  list(TRANSFORM reader PREPEND ${CMAKE_SOURCE_DIR}/reports/)
+  list(TRANSFORM reader PREPEND ${CMAKE_SOURCE_DIR}/reports/run/)
   plumbline_fuzzer(trace SOURCES trace.cc ${reader} ../../reports/json_fields.cc
     ../../reports/text.cc DEPS checker_history)
   target_link_libraries(fuzz_trace PRIVATE nlohmann_json::nlohmann_json fmt::fmt)

@@ -69,7 +69,8 @@ std::string read_whole(const std::string& path) {
   if (path != "-") file.open(path, std::ios::binary);
   std::istream& input = path == "-" ? std::cin : file;
   std::string text;
-  for (std::string line; std::getline(input, line);) text.append(line).push_back('\n');
+  for (char chunk[64 << 10]; input.read(chunk, sizeof chunk).gcount() > 0;)
+    text.append(chunk, static_cast<std::size_t>(input.gcount()));
   if (input.eof()) return text;
   throw Failure{Outcome::kUsage, path + " cannot be read: " + std::strerror(errno)};
 }

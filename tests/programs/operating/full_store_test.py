@@ -16,10 +16,15 @@ class FullStore(unittest.TestCase):
     def test_a_full_store_moves_to_larger_disks_and_takes_a_new_node(self):
         def check(store):
             store.fill()
-            store.leave_volume(3)
-            store.launch(4, f"--join-to={store.address(3)}")
+            store.await_uptime(1)
+            # As the manual says, a member that cannot catch up moves first.
+            members = {one["node"]: one for one in store.json("status")[1]["members"]}
+            first, second = sorted(NODES, reverse=True, key=lambda n: (
+                members[n].get("space_wanted", 0), members[n].get("lag", 0), n))[:2]
+            store.leave_volume(first)
+            store.launch(4, f"--join-to={store.address(first)}")
             store.await_serving(4)
-            store.leave_volume(2)
+            store.leave_volume(second)
             until(store.put_next)
             self.assertEqual(store.do("get", "a1", store.at(4)).strip(), PAIRS["a1"])
 

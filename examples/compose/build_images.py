@@ -115,6 +115,10 @@ def files_of_packages(packages: list[str]) -> dict[str, Entry]:
         name = ("usr" + line) if file.parts[1] in MERGED else line[1:]
         if not FILES_LEFT_OUT.fullmatch(name) and (file.is_symlink() or not file.is_dir()):
             entries[name] = entry_of(file)
+    # On this machine, ldconfig may have turned a link to a later library of no package.
+    for name in entries:
+        if (found := re.fullmatch(r"(.*\.so\.\d+)(\.\d+)+", name)) and found[1] in entries:
+            entries[found[1]] = Entry(tarfile.SYMTYPE, 0o777, Path(name).name.encode())
     return entries
 
 

@@ -29,7 +29,9 @@ class NpmEtcd3(unittest.TestCase):
         self.compare([one.servers[0]] for one in etcd.both_stores(self))
 
     def test_the_same_with_tls_and_accounts(self):
-        self.compare([one.url(one.servers[0]), one.authority, etcd.USER, etcd.PASSWORD]
+        # The client sends its host as the server's name, for which Node.js refuses an IP address.
+        self.compare([one.url(one.servers[0]).replace("127.0.0.1", "localhost"), one.authority,
+                      etcd.USER, etcd.PASSWORD]
                      for one in etcd.both_by_flags(self, tls=True, accounts=True))
 
 

@@ -55,7 +55,7 @@ class Case(unittest.TestCase):
         shutil.rmtree(self.place.path / "out", ignore_errors=True)
         self.tool(*words, "--jobs=1", "--out=out", "--progress=none", code=code)
         suite = json.loads(self.read("out/suite.json"))
-        return {one["identity"]: one for one in (suite["failures"] if code else [])}
+        return {one["identity"]: one for one in suite.get("failures", [])}
 
     def sim(self, *words, code=1):
         return self.campaign("sim", "--faults=none", "--seeds=1", "--explain=0", *words, code=code)

@@ -8,16 +8,22 @@ set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   check_pages_in_a_browser # test_reports, diagram_in_a_browser
   etcd_long_commands # etcd_etcdctl
   front_patience_LongLink # front_patience_SlowDisk
+  harness_one_line_OwnWorkload # the other cases of harness_one_line, harness_scripts
+  harness_shrinks_Cuts # harness_shrinks_Why
+  harness_simulated_Plumbd # the other cases of harness_simulated
   harness_servers # harness_scripts, harness_verdicts_Some
   harness_worlds_Bugs # harness_verdicts_Some, and the other cases of harness_worlds
+  operating_equal_volumes_Short # operating_full_store, suite_full-disks
   operating_full_volume partition_small_volumes # operating_full_store, suite_full-disks
   operating_healing # operating_bootstrap, suite_mistakes
   "operating_(one_store|strangers)_(Controller|Partitions)" # the same tests of the other stores
   "operating_(default_start|new_cluster|new_identity)_(Controller|Partitions)" # the same
   operating_recipes_JoinTo # operating_recipes_Grown
+  packaging_any_language # bin_workloads_Short, packaging_nights
   packaging_recipes # packaging_nights
   plumbctl_silence_Named # the other cases of plumbctl_silence
-  testbed_explorer) # test_scenarios, testbed_daily
+  testbed_explorer # test_scenarios, testbed_daily
+  tiny_stores_bugs_Short) # harness_verdicts_Some, and the other tests of tiny_stores
 set(tidy "tidy_(banned_calls|dependencies|requirements|style|wording)" test_plants)
 set(first test_.* unsent_requests nodes_storage_.* suite_.*
   "released(_data_Sixth)?" operating_day)

@@ -113,7 +113,7 @@ class Builds(InProject):
 
     def test_campaigns_never_get_the_quick_build(self):
         for line in ("sim --seeds 1000", "plumbline sim --seeds=1..5000", "sim --time-budget 60",
-                     "sim --shard auto", "campaign"):
+                     "sim --shard auto", "measure campaign"):
             self.assertEqual(self.build_for(line), "release", line)
 
 

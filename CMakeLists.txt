@@ -68,7 +68,8 @@ if(BUILD_TESTING)
   find_package(GTest REQUIRED)
   find_package(rapidcheck REQUIRED)
   # Its headers use std::aligned_storage, and clang warns of that even in those of the system.
-  target_compile_options(rapidcheck INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)
+  target_compile_options(rapidcheck INTERFACE
+    $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)
 endif()
 if(PLUMBLINE_CHECKER_ONLY)
   find_package(Boost 1.81 REQUIRED)

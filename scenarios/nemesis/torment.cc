@@ -5,11 +5,11 @@
 namespace plumbline::scenarios {
 namespace {
 
-constexpr std::uint64_t kPpmMax = 1'000'000;
+constexpr std::uint64_t kCertainPpm = 1'000'000;
 // Faults together may not stop or turn back a clock.
 constexpr std::int64_t kDriftPpmMax = 900'000;
 
-std::uint64_t sum_ppm(std::uint64_t a, std::uint64_t b) { return std::min(kPpmMax, a + b); }
+std::uint64_t sum_ppm(std::uint64_t a, std::uint64_t b) { return std::min(kCertainPpm, a + b); }
 
 void add(LinkFault& whole, const LinkFault& part) {
   whole.blocked |= part.blocked;

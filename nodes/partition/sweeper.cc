@@ -21,6 +21,10 @@ constexpr int kDisturbedPagesMax = 3;
 // Clients come first, unless the disk is full.
 constexpr int kRestPerSweep = 50;
 
+std::uint64_t first_extent_of(const Part& part) {
+  return part.record->extents().empty() ? 0 : part.record->extents(0).number();
+}
+
 }  // namespace
 
 void Sweeper::run(Yield& yield) {
@@ -48,13 +52,14 @@ void Sweeper::visit(Yield& yield, GroupId group) {
     empty_write.set_group(group.value);
     router_.try_here(yield, empty_write, context_.after(context_.options.patience));
   }
-  if (last.timestamp != part->state().timestamp()) last = sweep(yield, *part);
+  if (last.timestamp != part->state().timestamp() || last.extent != first_extent_of(*part))
+    last = sweep(yield, *part);
 }
 
 Sweeper::Pass Sweeper::sweep(Yield& yield, Part& part) {
   Storage& storage = context_.parts->storage();
   const Instant began = context_.world.clock.now();
-  Pass pass{.timestamp = part.state().timestamp(), .next = began};
+  Pass pass{.timestamp = part.state().timestamp(), .extent = first_extent_of(part), .next = began};
   int disturbed = 0;  // in a row
   for (Bytes from;; context_.pause(yield, kBetweenSweptPages)) {
     // The rows of a frozen source pass to the target of its merge.

@@ -22,6 +22,7 @@ class Sweeper {
   // The last pass over the rows of a replica.
   struct Pass {
     std::uint64_t timestamp = 0;  // of the partition, when it began
+    std::uint64_t extent = 0;     // its first one. A snapshot brings other rows, in a new extent.
     std::uint64_t first_expiry = UINT64_MAX;
     Instant next;
   };

@@ -28,7 +28,7 @@ configure() {
   rm -f "$stamp" && cmake --fresh --preset "$1" "${options[@]}" && echo "$settings" >"$stamp"
 }
 
-# With huge pages and this allocator, a compiler needs about a tenth less time. That of conda-forge would crash CMake.
+# With huge pages and this allocator, clang needs about a tenth less time. That of conda-forge would crash CMake.
 run_ninja() {
   local allocator=(GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
   [ "$IN_USE" = conda ] || allocator=(LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always)

@@ -85,7 +85,7 @@ function(labels_of out test)
   set(${out} ${labels} PARENT_SCOPE)
 endfunction()
 
-# Before version 3.28, CMake cannot set properties of a test in another folder. ctest can.
+# ctest reads this script, and so sets the properties of the tests of all folders.
 set(script "")
 set(catalog "") # for tools/tiers
 get_property(tests GLOBAL PROPERTY plumbline_tests)

@@ -21,6 +21,10 @@ configure() {
     # Other compilers may know warnings that this code has not met.
     case "$(g++ -dumpversion) $2" in 16*" g++" | 16*" $CLANGXX") options+=(-DPLUMBLINE_WERROR=ON) ;; esac
   fi
+  # mold 2.40 cannot read the script through which GCC 16 links libatomic, and nothing here needs that library.
+  case "$2" in
+    g++ | *-g++) linking+=" -fno-link-libatomic" options+=(-DCMAKE_{MODULE,SHARED}_LINKER_FLAGS=-fno-link-libatomic) ;;
+  esac
   options+=("-DCMAKE_EXE_LINKER_FLAGS=$linking")
   local stamp="build/$1/configured" settings="$PWD ${options[*]} $(<CMakePresets.json)"
   [[ -f build/$1/build.ninja && -f $stamp && $(<"$stamp") == "$settings" ]] && return

@@ -10,8 +10,8 @@ else()
   message(STATUS "Without x86-64 and libseccomp, `plumbline sim --bin` runs only lockstep nodes")
   plumbline_sources(traced)
   set(untraced machine/environment machine/fixed_machine protocol/host_protocol protocol/lines
-    supervisor/machine_probe supervisor/supervisor threads/pace threads/preemption_plan
-    threads/scheduler)
+    supervisor/machine_probe supervisor/supervisor threads/family threads/pace
+    threads/preemption_plan threads/scheduler)
   list(JOIN untraced | untraced)
   list(FILTER traced EXCLUDE REGEX "/(${untraced})\\.cc$")
   set_source_files_properties(${traced} PROPERTIES HEADER_FILE_ONLY ON)

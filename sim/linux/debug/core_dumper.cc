@@ -51,7 +51,7 @@ CoreThread thread_for_core(const Thread& thread) {
 
 CoreProcess process_for_core(const Program& program, const Thread& first) {
   CoreProcess process{.id = first.process,
-                      .parent = first.parent,
+                      .parent = program.family.at(first.process).parent,
                       .name = name_of_thread(program.real_pids.at(first.process)),
                       .command = command_line_of(first.tid()),
                       .auxiliary_vector = first.auxiliary_vector,

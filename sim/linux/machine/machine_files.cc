@@ -32,10 +32,11 @@ std::string rewrite_lines(const std::string& path,
 }
 
 std::string status_text(const Program& program, const Thread& thread) {
+  const ThreadId parent = program.family.at(thread.process).parent;
   std::map<std::string, std::string> values = {{"State", "R (running)"},
                                                {"Tgid", std::to_string(thread.process)},
                                                {"Pid", std::to_string(thread.id)},
-                                               {"PPid", std::to_string(thread.parent)},
+                                               {"PPid", std::to_string(parent)},
                                                {"TracerPid", "0"},
                                                {"Cpus_allowed", "1"},
                                                {"Cpus_allowed_list", "0"},
@@ -62,10 +63,12 @@ std::string stat_text(const Program& program, const Thread& thread) {
   const auto set = [&](int field, auto value) { fields[field - 1] = fmt::to_string(value); };
   for (const int counter : {9, 10, 11, 12, 13, 15, 16, 17, 35, 39, 40, 42, 43, 44, 52})
     set(counter, 0);
-  for (const int group : {5, 6}) set(group, program.id_of(std::stoi(fields[group - 1])));
+  const Family::Member& process = program.family.at(thread.process);
   set(1, thread.id);
   set(3, 'R');
-  set(4, thread.parent);
+  set(4, process.parent);
+  set(5, process.group);
+  set(6, process.session);
   set(14, program.cpu_time_of(thread.process) / kTick);
   set(18, 20 + thread.settings.nice);
   set(19, thread.settings.nice);
@@ -74,6 +77,7 @@ std::string stat_text(const Program& program, const Thread& thread) {
   set(24, kProcessBytes / kPageBytes);
   set(25, thread.settings.limits[RLIMIT_RSS].rlim_cur);
   set(28, fields[48 - 1]);  // the kernel's start of the stack depends on its auxiliary vector
+  if (thread.id == thread.process) set(38, process.exit_signal);
   set(41, thread.settings.policy);
   return fmt::format("{}\n", fmt::join(fields, " "));
 }

@@ -123,6 +123,10 @@ bool handle_ipc_call(Program& program, Thread& thread, const Call& call);
 bool handle_signal_call(Program& program, Thread& thread, const Call& call);
 // In the name of the kernel. SIGKILL destroys threads.
 void signal_process(Program& program, ThreadId process, int signal);
+// Sends the signal for the end of a child, and wakes no thread.
+void send_notice(const Program& program, const Family::Notice& notice);
+// Fills in what SIGCHLD and waitid report about a child that has ended with this status.
+void describe_end(siginfo_t& info, ThreadId child, int status);
 // These two correct what the kernel has reported about signals; the second, through a signalfd.
 void translate_signal(Program& program, siginfo_t& info);
 void translate_signal_records(Program& program, const Thread& thread, Word address, Word size);

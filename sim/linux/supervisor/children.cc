@@ -2,7 +2,6 @@
 
 #include <asm/prctl.h>
 #include <fmt/format.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/wait.h>
@@ -63,7 +62,6 @@ std::string name_of_thread(pid_t thread) {
 
 Children::Children(std::chrono::milliseconds hang_after, unsigned steps_on_one_core)
     : hang_after_(hang_after), steps_on_one_core_(steps_on_one_core) {
-  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   ::sched_getaffinity(0, sizeof allowed_cores_, &allowed_cores_);
   std::signal(SIGCHLD, SIG_DFL);
   struct sigaction action{};  // without SA_RESTART, so that it interrupts waitpid
@@ -160,7 +158,7 @@ std::optional<int> Children::wait_for_tick(pid_t wanted, pid_t thread) {
 }
 
 int Children::wait_for_birth(pid_t thread) {
-  // The end of an orphan is reported twice, and the kernel may have reused its number since.
+  // The kernel may have reused the number of a thread whose end no caller has waited for.
   if (early_.contains(thread) && !WIFSTOPPED(early_.at(thread))) forget(thread);
   return wait(thread);
 }

@@ -20,7 +20,8 @@ struct Patience {
 
 std::string name_of_thread(pid_t thread);
 
-// The real processes of the program: waits for them, limits their CPU time, and ends them.
+// The real processes of the program: waits for them, limits their CPU time, and ends them. The
+// supervisor waits for each as its tracer, and need not be its parent.
 //
 // Order of calls: begin_step(); wait() after each resumption of a thread; end_step(). The limit of
 // CPU time applies to one step.

@@ -1,7 +1,10 @@
 #include "sim/linux/supervisor/filter.h"
 
+#include <sched.h>
 #include <seccomp.h>
+#include <sys/syscall.h>
 
+#include <csignal>
 #include <vector>
 
 namespace plumbline::supervisor {
@@ -16,6 +19,17 @@ scmp_arg_cmp test_of(const Condition& condition, Word value) {
 
 }  // namespace
 
+bool is_watched(const Call& call) {
+  switch (call.number) {
+    case SYS_fork:
+    case SYS_vfork: return true;
+    case SYS_clone:
+      return (call.args[0] & CLONE_THREAD) == 0 && row_of(SYS_clone).on_node.lets_pass(call);
+    case SYS_rt_sigaction: return call.args[0] == SIGCHLD;
+    default: return false;
+  }
+}
+
 bool install_filter(Passing passing) {
   scmp_filter_ctx filter = ::seccomp_init(SCMP_ACT_TRACE(0));
 #if SCMP_VER_MAJOR > 2 || SCMP_VER_MINOR >= 5
@@ -27,12 +41,18 @@ bool install_filter(Passing passing) {
     if (passing == Passing::kNothing) break;
     const Treatment& treatment = row.treatment(passing == Passing::kOfHost);
     const auto number = static_cast<int>(row.number);
-    if (treatment.ending == Treatment::kNeverStops)
+    if (number == SYS_fork || number == SYS_vfork) continue;
+    if (number == SYS_rt_sigaction) {
+      const scmp_arg_cmp other_signal{0, SCMP_CMP_NE, SIGCHLD, 0};
+      error |= ::seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, number, 1, &other_signal);
+    } else if (treatment.ending == Treatment::kNeverStops) {
       error |= ::seccomp_rule_add(filter, SCMP_ACT_ALLOW, number, 0);
+    }
     if (treatment.passes_if == nullptr) continue;
     const Condition& condition = *treatment.passes_if;
     for (const Word value : condition.values) {
       std::vector<scmp_arg_cmp> tests = {test_of(condition, value)};
+      if (number == SYS_clone) tests[0].datum_a |= CLONE_THREAD, tests[0].datum_b |= CLONE_THREAD;
       for (const Condition* other = condition.also; other != nullptr; other = other->also)
         tests.push_back(test_of(*other, other->values.front()));
       error |= ::seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, number,

@@ -2,12 +2,16 @@
 
 #include "sim/linux/supervisor/call_table.h"
 
-// The seccomp filter. Invariant: a call that stops is one that Treatment::lets_pass() rejects,
-// unless nothing passes. dispatch.cc asserts that.
+// The seccomp filter. Invariant: a call that stops is one that Treatment::lets_pass() rejects, or a
+// watched one, unless nothing passes. dispatch.cc asserts that.
 namespace plumbline::supervisor {
 
 // Which calls go to the kernel without a stop.
 enum class Passing { kOfNode, kOfHost, kNothing };
+
+// A *watched* call passes, but Tracee has to see it first: a fork, or a sigaction for SIGCHLD. Its
+// stop is no event of the run. It takes no simulated time, and no other thread runs.
+bool is_watched(const Call& call);
 
 // Makes each other system call of this process and its descendants stop for the tracer. Returns
 // false if the kernel forbids that.

@@ -2,6 +2,7 @@
 
 #include <elf.h>
 #include <fmt/format.h>
+#include <sched.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -20,6 +21,7 @@
 
 #include "nodes/base/assert.h"
 #include "sim/linux/protocol/lines.h"
+#include "sim/linux/supervisor/filter.h"
 
 namespace plumbline::supervisor {
 namespace {
@@ -51,7 +53,29 @@ std::map<std::string, Word> signal_masks(pid_t thread) {
 
 }  // namespace
 
+void Tracee::begin_watched_call() {
+  const Call made = call();
+  if (made.number != SYS_rt_sigaction) {
+    const Word flags = made.number == SYS_vfork ? CLONE_VM | CLONE_VFORK | SIGCHLD : SIGCHLD;
+    const Call clone = made.number == SYS_clone ? made : Call{SYS_clone, {flags}};
+    fork_ = made;
+    return set_call(clone.with(0, clone.args[0] | CLONE_PARENT));
+  }
+  if (made.args[1] == 0 || made.args[3] != sizeof(Word)) return;
+  try {
+    using enum Family::ChildAction;
+    const auto [handler, flags] = load<std::array<Word, 2>>(made.args[1]);
+    new_child_action = handler == reinterpret_cast<Word>(SIG_IGN) ? kIgnores
+                       : flags & SA_NOCLDWAIT                     ? kNoWait
+                                                                  : kWaits;
+  } catch (const BadAddress&) {
+    return;  // the kernel lets the call fail
+  }
+}
+
 void Tracee::start(int request, int signal) {
+  if (is_before_watched_call()) begin_watched_call();
+  is_answered_as_made_ = false;
   if (std::exchange(has_changed_registers_, false)) ::ptrace(PTRACE_SETREGS, tid_, 0, &registers_);
   children_.move_to_own_core(tid_, core_);
   children_.set_own_cpuid_trap(traps_cpuid);
@@ -60,6 +84,7 @@ void Tracee::start(int request, int signal) {
 
 int Tracee::note_stop(int status) {
   if (WIFSTOPPED(status)) ::ptrace(PTRACE_GETREGS, tid_, 0, &registers_);
+  if (const std::optional<Call> fork = std::exchange(fork_, {})) set_call(*fork);
   is_stopped_by_filter_ = status >> 16 == PTRACE_EVENT_SECCOMP;
   return status;
 }
@@ -144,6 +169,8 @@ int Tracee::run_to_result() { return resume(PTRACE_SYSCALL, 0); }
 
 bool Tracee::is_before_call() const { return is_stopped_by_filter_ && call().number != -1; }
 
+bool Tracee::is_before_watched_call() const { return is_before_call() && is_watched(call()); }
+
 bool Tracee::will_repeat_call() const {
   const auto result = static_cast<long>(registers_.rax);
   return call().number != -1 && result <= kRestartIfAsked && result >= kRestartLater;
@@ -175,6 +202,11 @@ void Tracee::answer(long result) {
   registers_.rax = result;
 }
 
+void Tracee::answer_as_made(long result) {
+  is_answered_as_made_ = is_before_call();
+  answer(result);
+}
+
 void Tracee::set_call(const Call& call) {
   user_regs_struct& r = change_registers();
   r.orig_rax = call.number;
@@ -198,6 +230,8 @@ long Tracee::replace_call(const Call& call, bool may_block) {
 }
 
 void Tracee::repeat() { change_registers().rax = kRestartAlways; }
+
+void Tracee::repeat_unless_interrupted() { change_registers().rax = kRestartIfAsked; }
 
 long Tracee::attempt_next(const Call& call) {
   repeat();

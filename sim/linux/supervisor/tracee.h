@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "sim/linux/supervisor/children.h"
+#include "sim/linux/threads/family.h"
 
 namespace plumbline::supervisor {
 
@@ -42,8 +43,10 @@ inline void fail_unless(bool condition, int error) {
 
 // One thread under ptrace. The thread is stopped, except during run(), attempt() and finish().
 //
-// Invariant: registers() are those with which the thread goes on. A change reaches the kernel when
-// the thread next runs.
+// Invariants
+//  1. registers() are those with which the thread goes on. A change reaches the kernel when the
+//     thread next runs.
+//  2. The thread never has a real child: each fork gets CLONE_PARENT, which registers() never show.
 class Tracee {
  public:
   // The result of an attempt that would have blocked. Unless the caller answers the call, the
@@ -60,6 +63,8 @@ class Tracee {
   int step(int signal = 0);
   // Whether the thread has stopped at a system call that is neither made nor answered.
   bool is_before_call() const;
+  // Whether that call passes, and has stopped only so that this class sees it; see filter.h.
+  bool is_before_watched_call() const;
   // Whether its call has returned only to be made again, unless a signal handler runs first.
   bool will_repeat_call() const;
   const user_regs_struct& registers() const { return registers_; }
@@ -73,6 +78,11 @@ class Tracee {
   Call call() const;
   // Sets the result. The kernel skips a call that it has not yet made.
   void answer(long result);
+  // The same, where the supervisor does the kernel's work. A walk of the Preempter then counts its
+  // steps as after an attempt, so that a saved run does not depend on which of the two made a call.
+  void answer_as_made(long result);
+  bool is_answered_as_made() const { return is_answered_as_made_; }
+  void set_call(const Call& call);
   // Makes `call` in place of the thread's own, without blocking, and returns the result.
   long attempt(const Call& call) { return replace_call(call, /*may_block=*/true); }
   // The same for a call that changes a file. An overlay copies the file first, which an attempt
@@ -80,6 +90,8 @@ class Tracee {
   long complete(const Call& call) { return replace_call(call, /*may_block=*/false); }
   // After an attempt: the thread makes its own call again when it runs.
   void repeat();
+  // The same, but the call fails with EINTR if a handler without SA_RESTART runs first.
+  void repeat_unless_interrupted();
   // After an attempt: makes one more.
   long attempt_next(const Call& call);
   // Runs to the end of the call.
@@ -125,9 +137,11 @@ class Tracee {
   // run() then also stops with SIGTRAP before each system call, ahead of the filter.
   bool stops_at_all_calls = false;
   std::optional<Patience> patience = {};
+  // Set when the thread changes the action for SIGCHLD. /proc does not show SA_NOCLDWAIT.
+  std::optional<Family::ChildAction> new_child_action = {};
 
  private:
-  void set_call(const Call& call);
+  void begin_watched_call();
   long replace_call(const Call& call, bool may_block);
   void start(int request, int signal);
   int note_stop(int status);
@@ -145,6 +159,8 @@ class Tracee {
   user_regs_struct registers_{};
   bool has_changed_registers_ = false;
   bool is_stopped_by_filter_ = false;
+  bool is_answered_as_made_ = false;
+  std::optional<Call> fork_;         // as the program has made it, while the kernel makes another
   bool may_have_interrupt_ = false;  // that came too late, and would stop the thread once more
 };
 

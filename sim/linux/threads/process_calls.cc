@@ -1,5 +1,6 @@
 // Invariants: a process has a thread that has not exited, and only its first thread stays after its
 // exit. An id of the program passes through Program::real_id() before the kernel sees it.
+// Parents, groups and sessions are those of Program::family, never those of the kernel.
 
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -8,7 +9,6 @@
 #include <sys/prctl.h>
 #include <algorithm>
 #include <cerrno>
-#include <climits>
 #include <csignal>
 
 #include "nodes/base/assert.h"
@@ -40,39 +40,69 @@ void exit_thread(Program& program, Thread& thread) {
   program.remove_thread(thread.id);
 }
 
-void wait_for_child(Program& program, Thread& thread, Call call) {
-  const bool is_wait4 = call.number == SYS_wait4;
-  const int index = is_wait4 ? 0 : 1;
-  const ThreadId id = std::max(call.int_arg(index), -INT_MAX);
-  call.args[index] = id < -1 ? -program.real_id(-id) : program.real_id(id);
-  const long result = thread.attempt(call);
-  if (result == Tracee::kBlocked)
-    return program.scheduler.wait({program.host != nullptr ? Event::kChild : Event::kFiles});
-  if (result < 0) return;
-  if (result == 0) program.scheduler.count_empty_poll();
-  thread.store(call.args[index + 3], rusage{});
-  if (is_wait4) {
-    thread.answer(program.id_of(static_cast<pid_t>(result)));
-  } else if (call.args[2] != 0) {
-    auto info = thread.load<siginfo_t>(call.args[2]);
-    if (info.si_pid != 0) translate_signal(program, info);
-    thread.store(call.args[2], info);
+// REQUIRES: the kernel has accepted the arguments.
+Family::Selector selector_of(const Call& call, ThreadId own_group) {
+  if (call.number == SYS_wait4) {
+    const ThreadId id = call.int_arg(0);
+    const ThreadId group = id == 0 ? own_group : id < -1 ? -id : 0;
+    return {std::max(id, 0), group, call.int_arg(2) | WEXITED};
   }
+  const ThreadId id = call.int_arg(1);
+  Family::Selector selector{.options = call.int_arg(3)};
+  if (call.int_arg(0) == P_PID) selector.process = id;
+  if (call.int_arg(0) == P_PGID) selector.group = id == 0 ? own_group : id;
+  return selector;
 }
 
-// Each argument of these calls, and the result, is an id or 0.
+void wait_for_child(Program& program, Thread& thread, const Call& call) {
+  // The kernel knows no child. It checks the arguments, and clears the result of waitid.
+  if (thread.attempt(call) != -ECHILD) return;
+  const Family::Selector selector = selector_of(call, program.family.at(thread.process).group);
+  const Family::Found found = program.family.wait(thread.process, thread.id, selector);
+  if (!found.has_child) return;
+  if (found.zombie == 0 && (selector.options & WNOHANG) == 0) {
+    thread.repeat_unless_interrupted();
+    return program.scheduler.wait({program.host != nullptr ? Event::kChild : Event::kFiles});
+  }
+  const bool is_wait4 = call.number == SYS_wait4;
+  const ThreadId result = is_wait4 ? found.zombie : 0;
+  if (result == 0) program.scheduler.count_empty_poll();
+  thread.answer(result);
+  thread.store(call.args[is_wait4 ? 3 : 4], rusage{});
+  if (found.zombie == 0) return;
+  if (is_wait4) return thread.store(call.args[1], found.status);
+  if (call.args[2] == 0) return;
+  auto info = thread.load<siginfo_t>(call.args[2]);
+  info.si_signo = SIGCHLD;
+  describe_end(info, found.zombie, found.status);
+  thread.store(call.args[2], info);
+}
+
+long answer_group_call(Program& program, const Thread& thread, const Call& call) {
+  Family& family = program.family;
+  if (call.number == SYS_setsid)
+    return family.start_session(thread.process) == 0 ? thread.process : -EPERM;
+  const ThreadId named = call.number == SYS_getpgrp ? 0 : call.int_arg(0);
+  const ThreadId id = named == 0 ? thread.process : named;
+  const ThreadId process = program.threads.contains(id) ? program.threads.at(id).process : id;
+  if (call.number == SYS_setpgid) {
+    if (process != id) return -EINVAL;
+    return -family.set_group(thread.process, id, call.int_arg(1) == 0 ? id : call.int_arg(1));
+  }
+  if (!family.contains(process)) return -ESRCH;
+  return call.number == SYS_getsid ? family.at(process).session : family.at(process).group;
+}
+
 void handle_group_call(Program& program, Thread& thread, const Call& call) {
-  const auto real = [&](int index) { return program.real_id(call.int_arg(index)); };
   const auto is_own = [&](int index) {
     return call.int_arg(index) == 0 || call.int_arg(index) == thread.process;
   };
-  // Only because of launch() does the first process lead a session, in which these two would fail.
+  // The first process leads a session without having asked for it, in which these two would fail.
   if (program.is_first_process(thread)) {
     if (call.number == SYS_setsid) return thread.answer(thread.process);
     if (call.number == SYS_setpgid && is_own(0) && is_own(1)) return thread.answer(0);
   }
-  const long result = thread.attempt(call.with(0, real(0)).with(1, real(1)));
-  if (result > 0) thread.answer(program.id_of(static_cast<pid_t>(result)));
+  thread.answer_as_made(answer_group_call(program, thread, call));
 }
 
 void handle_capabilities(Program& program, Thread& thread, const Call& call) {
@@ -85,7 +115,7 @@ void handle_capabilities(Program& program, Thread& thread, const Call& call) {
 }
 
 // The other options concern only the process itself, and neither time nor tracing.
-void handle_prctl(Thread& thread, const Call& call) {
+void handle_prctl(Program& program, Thread& thread, const Call& call) {
   constexpr const char* kAdvice = "the supervisor needs that setting for itself";
   switch (call.int_arg(0)) {
     case PR_SET_TSC: throw refused("prctl with PR_SET_TSC", kAdvice);
@@ -95,6 +125,13 @@ void handle_prctl(Thread& thread, const Call& call) {
     case PR_GET_DUMPABLE: return thread.answer(thread.settings.dumpable);
     case PR_SET_PDEATHSIG: thread.death_signal = call.int_arg(1); break;
     case PR_GET_PDEATHSIG: thread.store(call.args[1], thread.death_signal); break;
+    case PR_SET_CHILD_SUBREAPER:
+      program.family.set_subreaper(thread.process, call.args[1] != 0);
+      return thread.answer_as_made(0);
+    case PR_GET_CHILD_SUBREAPER:
+      fail_unless(call.args[1] != 0, EFAULT);
+      thread.store<int>(call.args[1], program.family.at(thread.process).is_subreaper);
+      return thread.answer_as_made(0);
     case PR_SET_PTRACER: break;
     default: return;
   }
@@ -114,7 +151,7 @@ bool handle_process_call(Program& program, Thread& thread, const Call& call) {
   };
   switch (call.number) {
     case SYS_getpid: answer_id(thread.process); break;
-    case SYS_getppid: answer_id(thread.parent); break;
+    case SYS_getppid: answer_id(program.family.at(thread.process).parent); break;
     case SYS_gettid: answer_id(thread.id); break;
     case SYS_getpgrp:
     case SYS_getpgid:
@@ -126,7 +163,7 @@ bool handle_process_call(Program& program, Thread& thread, const Call& call) {
       break;
     case SYS_capget:
     case SYS_capset: handle_capabilities(program, thread, call); break;
-    case SYS_prctl: handle_prctl(thread, call); break;
+    case SYS_prctl: handle_prctl(program, thread, call); break;
     case SYS_set_tid_address:
       thread.clear_at_exit = call.args[0];
       thread.attempt(call);

@@ -35,11 +35,6 @@ constexpr ThreadId kIdMin = 5'000'000;
 // A thread that makes more lookups in a row waits for a file, so the time has to pass.
 constexpr int kLookupsMax = 4'096;
 
-pid_t real_parent_of(pid_t process) {
-  const std::vector<std::string> fields = stat_fields_of(process);
-  return fields.size() > 3 ? std::stoi(fields[3]) : 0;
-}
-
 // A call may fail after it has waited.
 void fail_call(Thread& thread, int error) {
   thread.poll_deadline.reset();
@@ -78,6 +73,7 @@ void Program::check_invariants() const {
       first = &threads.at(thread.process);
       PLUMB_ASSERT(first->process == first->id && real_pids.at(first->id) == first->tid());
       PLUMB_ASSERT(commands_.contains(first->command), std::to_string(first->command));
+      PLUMB_ASSERT(family.contains(first->id) && !family.is_zombie(first->id));
     }
     PLUMB_ASSERT(first->id <= id && first->command == thread.command, std::to_string(id));
   }
@@ -103,6 +99,7 @@ void Program::start_command(CommandId command, const Invocation& invocation, std
   const ThreadId id = unused_id(kIdMin + static_cast<int>(draw % kIdMin));
   commands_[command] = {id, id};
   add_process(id, first.tid());
+  family.start(id);
   scheduler.add(id);
   Thread& thread = threads.emplace(id, Thread{first, id, id}).first->second;
   thread.command = command;
@@ -225,6 +222,8 @@ void Program::run_thread(Thread& thread) {
     clock_page.publish(scheduler, wall_offset);
     const std::optional<int> stop = preempter.run(*this, thread, std::exchange(thread.signal, 0));
     clock_page.count_reads(scheduler);
+    if (const auto action = std::exchange(thread.new_child_action, {}))
+      family.set_child_action(thread.process, *action);
     if (!stop) return;
     take_records(*this);
     const int status = *stop;
@@ -272,10 +271,10 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   ::ptrace(PTRACE_GETEVENTMSG, thread.tid(), 0, &message);
   const auto tid = static_cast<pid_t>(message);
   const Call call = thread.call();
-  const Word flags = call.number == SYS_clone ? call.args[0] : 0;
+  const Word flags = call.number == SYS_clone ? call.args[0] : SIGCHLD;
   Ids& ids = commands_.at(thread.command);
   const ThreadId id = ids.last = unused_id(ids.last + 1);
-  Thread child{{children, tid}, id, thread.process, thread.parent};
+  Thread child{{children, tid}, id, thread.process};
   child.command = thread.command;
   if (host != nullptr) child.started = scheduler.now();
   child.scratch = thread.scratch;
@@ -287,12 +286,13 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   child.creator = flags & CLONE_THREAD ? thread.creator : thread.id;
   if ((flags & CLONE_THREAD) == 0) {
     child.process = id;
-    child.parent = thread.process;
+    family.fork(thread.process, thread.id, id, static_cast<int>(flags & CSIGNAL));
     add_process(id, tid);
     children.add(tid);
   }
   children.wait_for_birth(tid);
   child.load_registers();
+  if ((flags & CLONE_THREAD) == 0) child.set_call(call);
   if (flags & CLONE_PARENT_SETTID) thread.store(call.args[2], id);
   if (flags & CLONE_CHILD_SETTID) child.store(call.args[3], id);
   if (flags & CLONE_CHILD_CLEARTID) child.clear_at_exit = call.args[3];
@@ -312,6 +312,7 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
 
 void Program::on_exec(Thread& thread) {
   clear_process(thread.process);
+  family.execute(thread.process);
   thread.clear_at_exit = 0;
   thread.traps_cpuid = false;
   thread.settings.keeps_privileges = false;
@@ -347,7 +348,9 @@ void Program::remove_thread(ThreadId id) {
     if (other.creator == id && other.death_signal != 0)
       death_signals_[other.process] = other.death_signal;
   }
-  threads.at(threads.at(id).process).cpu_time_of_ended += scheduler.cpu_time(id);
+  const ThreadId process = threads.at(id).process;
+  threads.at(process).cpu_time_of_ended += scheduler.cpu_time(id);
+  family.end_thread(process, id);
   streams.forget_files();
   children.forget(threads.at(id).tid());
   watches.remove(id);
@@ -392,13 +395,11 @@ void Program::end_process(ThreadId process, int status) {
   } else if (const auto stacks = crash_of_child(*this, first, status); stacks && host != nullptr) {
     host->send(process_note::ChildCrashed{first.command, status, *stacks});
   }
-  const ThreadId parent = threads.at(process).parent;
+  const ThreadId parent = family.at(process).parent;
   clear_process(process);
   remove_thread(process);
   std::erase_if(timers, [&](const auto& timer) { return timer.second.process == process; });
-  for (auto& [id, thread] : threads) {
-    if (thread.parent == process) thread.parent = std::max(id_of(real_parent_of(thread.tid())), 1);
-  }
+  for (const Family::Notice& notice : family.end(process, status)) send_notice(*this, notice);
   interrupt_process(parent);
   scheduler.wake({Event::kExec, process});
   scheduler.wake({Event::kChild});
@@ -441,15 +442,7 @@ ThreadId Program::id_of(pid_t process) const {
 
 pid_t Program::real_id(ThreadId id) const {
   if (id <= 0) return id;
-  if (threads.contains(id)) return threads.at(id).tid();
-  if (!real_pids.contains(id)) return kIdMin;
-  // An ended process keeps its number until its parent has waited, and while its group exists.
-  const pid_t ended = real_pids.at(id);
-  for (const auto& [other, real] : real_pids) {
-    if (real != ended && ::getpgid(real) != ended) continue;
-    if (threads.contains(other) || threads.contains(id_of(real_parent_of(real)))) return ended;
-  }
-  return kIdMin;
+  return threads.contains(id) ? threads.at(id).tid() : kIdMin;
 }
 
 Nanos Program::cpu_time_of(ThreadId process) const {

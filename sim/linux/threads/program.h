@@ -18,6 +18,7 @@
 #include "sim/linux/supervisor/streams.h"
 #include "sim/linux/supervisor/tracee.h"
 #include "sim/linux/threads/clock_page.h"
+#include "sim/linux/threads/family.h"
 #include "sim/linux/threads/preempter.h"
 #include "sim/linux/threads/scheduler.h"
 #include "sim/linux/threads/spin.h"
@@ -57,7 +58,6 @@ struct ThreadSettings {
 struct Thread : Tracee {
   ThreadId id = 0;
   ThreadId process = 0;    // the id of its first thread
-  ThreadId parent = 1;     // of the process
   Word clear_at_exit = 0;  // the futex that pthread_join waits for
   bool is_in_vfork = false;
   bool waits_for_disk = false;  // no signal ends that wait, and on_wake may begin the next one
@@ -142,9 +142,12 @@ struct Socket {
 //  1. `threads` and the scheduler have the same threads, each under its id.
 //  2. The first thread of a process stays in `threads` until the process ends, even after its own
 //     exit. Its id is that of the process, and lower than those of the other threads.
-//  3. real_pids[process] is the kernel's id of that first thread. The entry outlives the process.
+//  3. real_pids[process] is the kernel's id of that first thread. The entry outlives the process,
+//     so that its id is not used again, and because the kernel may still name it: as the sender of
+//     a pending signal, as the peer of a socket, or in System V's objects.
 //  4. All threads of a process have the same command, and that command is in `commands_`.
 //  5. Each command in `commands_` has its standard streams. One that cannot start has only those.
+//  6. The processes in `threads` are the members of `family` that are no zombies.
 // Further, the parent in a vfork does not run before its child has called exec or has ended.
 class Program {
  public:
@@ -177,8 +180,8 @@ class Program {
   void interrupt_by_stop(Thread& thread);
   // The id that the program knows for a real process, or 0.
   ThreadId id_of(pid_t process) const;
-  // The kernel's id for a thread, a process or a group of the program. For any other positive id
-  // it returns one that the kernel never uses, so that no call reaches a stranger.
+  // The kernel's id for a thread or a process that has not ended. For any other positive id it
+  // returns one that the kernel never uses, so that no call reaches a stranger.
   pid_t real_id(ThreadId id) const;
   Nanos cpu_time_of(ThreadId process) const;
   std::shared_ptr<Descriptor> copy_of(const Thread& thread, int descriptor) {
@@ -195,10 +198,11 @@ class Program {
   Watches watches;
   Spins spins;
   std::map<ThreadId, Thread> threads;
+  Family family;
   std::map<int, SignalTimer> timers;
   std::map<ino_t, Socket> sockets;
   ClockPage clock_page;
-  std::map<ThreadId, pid_t> real_pids;  // includes ended processes, which a parent can wait for
+  std::map<ThreadId, pid_t> real_pids;  // includes ended processes
   Nanos wall_offset = 0;                // wall clock minus monotonic clock
   std::uint64_t boot_id = 0;            // changes with each loss of power
   std::set<std::string> warnings;       // that are in the log already

@@ -1,5 +1,6 @@
 #include <sys/signalfd.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include <algorithm>
 #include <cerrno>
@@ -12,20 +13,31 @@
 namespace plumbline::supervisor {
 namespace {
 
+// Only the kernel may send a signal with the code CLD_EXITED. So the end of a child travels with
+// this code, which no program sees on Linux, and with the status as its value.
+constexpr int kCodeOfNotice = -7;  // SI_DETHREAD
+
 bool changes_pause(const Program& program, int signal) {
   return program.host != nullptr && (signal == SIGSTOP || signal == SIGCONT);
 }
 
-// `real` is the thread's call with the kernel's ids. It reaches `processes`, or only `receiver`.
-void send_signal(Program& program, Thread& thread, const Call& real, int signal_index,
+// Sends the signal to `processes`, or only to their thread `receiver`. `calls` do that with the
+// kernel's ids. There are none if only zombies get the signal.
+void send_signal(Program& program, Thread& thread, const std::vector<Call>& calls, int signal_index,
                  const std::vector<ThreadId>& processes, ThreadId receiver = 0) {
-  const int signal = real.int_arg(signal_index);
+  const int signal = thread.call().int_arg(signal_index);
   const bool is_modelled = signal == SIGKILL || changes_pause(program, signal);
   if (!is_modelled &&
       (signal == SIGSTOP || signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU))
     throw refused("kill to pause a process", "let the simulator pause the node");
-  // SIGKILL acts even on a stopped thread, so the kernel only checks the call.
-  if (thread.attempt(is_modelled ? real.with(signal_index, 0) : real) != 0 || signal == 0) return;
+  long result = signal >= 0 && signal < NSIG ? 0 : -EINVAL;
+  if (calls.empty()) thread.answer_as_made(result);
+  for (const Call& call : calls) {
+    // SIGKILL acts even on a stopped thread, so the kernel only checks the call.
+    const Call made = is_modelled ? call.with(signal_index, 0) : call;
+    result = thread.is_before_call() ? thread.attempt(made) : thread.attempt_next(made);
+  }
+  if (result != 0 || signal == 0) return;
   for (const ThreadId process : processes) {
     if (is_modelled) {
       signal_process(program, process, signal);
@@ -41,23 +53,28 @@ void send_signal(Program& program, Thread& thread, const Call& real, int signal_
 // The arguments before the signal are ids, and the last of them names the receiver.
 void signal_one(Program& program, Thread& thread, Call call, int signal_index, bool is_for_thread) {
   const ThreadId id = call.int_arg(signal_index - 1);
+  if (program.family.is_zombie(id) && call.int_arg(0) == id)
+    return send_signal(program, thread, {}, signal_index, {});
   for (int i = 0; i < signal_index; ++i) call.args[i] = program.real_id(call.int_arg(i));
   std::vector<ThreadId> processes;
   if (program.threads.contains(id)) processes = {program.threads.at(id).process};
-  send_signal(program, thread, call, signal_index, processes, is_for_thread ? id : 0);
+  send_signal(program, thread, {call}, signal_index, processes, is_for_thread ? id : 0);
 }
 
-// The program has a session of its own, so its groups have no strangers.
 void signal_group(Program& program, Thread& thread, const Call& call) {
   const ThreadId id = -std::max(call.int_arg(0), -INT_MAX);
   if (id == 1) throw refused("kill for all processes", "name one process or one group");
-  const pid_t group = id == 0 ? ::getpgid(thread.tid()) : program.real_id(id);
-  fail_unless(group > 1, ESRCH);
+  const std::vector<ThreadId> members =
+      program.family.members_of_group(id == 0 ? program.family.at(thread.process).group : id);
+  if (members.empty()) return signal_one(program, thread, call.with(0, INT_MAX), 1, false);
   std::vector<ThreadId> processes;
-  for (const auto& [first, member] : program.threads) {
-    if (first == member.process && ::getpgid(member.tid()) == group) processes.push_back(first);
+  std::vector<Call> calls;
+  for (const ThreadId member : members) {
+    if (program.family.is_zombie(member)) continue;
+    processes.push_back(member);
+    calls.push_back(call.with(0, program.real_id(member)));
   }
-  send_signal(program, thread, call.with(0, -group), 1, processes);
+  send_signal(program, thread, calls, 1, processes);
 }
 
 }  // namespace
@@ -81,6 +98,21 @@ void signal_process(Program& program, ThreadId process, int signal) {
   program.scheduler.wake({Event::kFiles});
 }
 
+void send_notice(const Program& program, const Family::Notice& notice) {
+  siginfo_t info{.si_signo = notice.signal, .si_code = kCodeOfNotice};
+  info.si_pid = notice.child;
+  info.si_int = notice.status;
+  ::syscall(SYS_rt_sigqueueinfo, program.real_id(notice.parent), notice.signal, &info);
+}
+
+void describe_end(siginfo_t& info, ThreadId child, int status) {
+  info.si_code = WIFEXITED(status) ? CLD_EXITED : WCOREDUMP(status) ? CLD_DUMPED : CLD_KILLED;
+  info.si_pid = child;
+  info.si_uid = ::getuid();
+  info.si_status = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
+  info.si_utime = info.si_stime = 0;
+}
+
 void translate_signal(Program& program, siginfo_t& info) {
   if (info.si_code == SI_TIMER && program.timers.contains(info.si_timerid)) {
     SignalTimer& timer = program.timers.at(info.si_timerid);
@@ -94,9 +126,8 @@ void translate_signal(Program& program, siginfo_t& info) {
     // A shell or a job scheduler may pause the whole run.
     if (info.si_pid == 0 && info.si_signo != SIGSTOP && info.si_signo != SIGCONT)
       throw killed_from_outside(info.si_signo);
-  } else if (info.si_signo == SIGCHLD && info.si_code > 0) {
-    info.si_pid = program.id_of(info.si_pid);
-    info.si_utime = info.si_stime = 0;
+  } else if (info.si_code == kCodeOfNotice) {
+    describe_end(info, info.si_pid, info.si_int);
   }
 }
 
@@ -107,7 +138,11 @@ void translate_signal_records(Program& program, const Thread& thread, Word addre
     siginfo_t info{.si_signo = static_cast<int>(record.ssi_signo), .si_code = record.ssi_code};
     if (is_of_timer) info.si_timerid = static_cast<int>(record.ssi_tid);
     if (!is_of_timer) info.si_pid = static_cast<pid_t>(record.ssi_pid);
+    info.si_int = record.ssi_int;
     translate_signal(program, info);
+    if (record.ssi_code == kCodeOfNotice)
+      record = {
+          .ssi_signo = record.ssi_signo, .ssi_uid = info.si_uid, .ssi_status = info.si_status};
     if (is_of_timer) record.ssi_overrun = info.si_overrun;
     if (!is_of_timer) record.ssi_pid = info.si_pid;
     record.ssi_code = info.si_code;

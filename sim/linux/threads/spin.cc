@@ -159,9 +159,9 @@ std::optional<int> run_or_spin(Program& program, Thread& thread, int signal, std
       if (cycle) return begin_spin(program, thread, std::move(*cycle), last_nap), std::nullopt;
     }
     thread.patience = patience;
-    const int status = program.strace
-                           ? program.strace->run(thread.id, thread, std::exchange(signal, 0))
-                           : thread.run(std::exchange(signal, 0));
+    int status = program.strace ? program.strace->run(thread.id, thread, std::exchange(signal, 0))
+                                : thread.run(std::exchange(signal, 0));
+    while (thread.is_before_watched_call()) status = thread.run();
     thread.patience.reset();
     if (status >> 16 != PTRACE_EVENT_STOP) return status;
     const auto known = program.spins.known_lengths.find(thread.registers().rip);

@@ -179,14 +179,15 @@ class Walker {
     const int status = thread_.run_to_result();
     const bool has_returned = count_stop(status) == kAtCall;
     // With --strace, the filter also stops the calls that would otherwise pass.
-    const bool passes = thread_.is_before_call() && program_.strace &&
-                        program_.strace->begin_call(thread_.id, thread_);
+    const bool passes = thread_.is_before_call() &&
+                        (program_.strace ? program_.strace->begin_call(thread_.id, thread_)
+                                         : thread_.is_before_watched_call());
     return has_returned || passes ? finish_call() : stop(status);
   }
 
   // Makes the call that the filter has stopped, unless it has a result already.
   bool finish_call() {
-    if (thread_.is_before_call()) {
+    if (thread_.is_before_call() || thread_.is_answered_as_made()) {
       const int status = thread_.run_to_result();
       if (!WIFSTOPPED(status) || status >> 16 != 0) return stop(status);
     }

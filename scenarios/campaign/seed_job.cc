@@ -10,6 +10,7 @@
 #include "scenarios/campaign/rerun.h"
 #include "scenarios/run/assertion_verdict.h"
 #include "scenarios/run/identity.h"
+#include "scenarios/run/preflight.h"
 #include "scenarios/spec/run_file.h"
 #include "scenarios/swarm/alternating_faults.h"
 #include "scenarios/swarm/episodes.h"
@@ -161,8 +162,9 @@ bool has_failure_to_repeat(const SeedJob& job, const RunResult& result) {
 }
 
 Scenario draw_by_its_rules(const Scenario& scenario, KeyedRandom& random) {
+  if (scenario.subject().has_hosts && !is_preflight(scenario))
+    return draw_for_server(scenario, random);
   if (!scenario.swarm || !scenario.program) return draw(scenario, random);
-  if (scenario.subject().has_hosts) return draw_for_server(scenario, random);
   return scenario.program->fault_interval_ms ? draw_with_alternating_faults(scenario, random)
                                              : draw(scenario, random);
 }

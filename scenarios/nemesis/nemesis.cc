@@ -6,6 +6,7 @@
 #include "scenarios/cluster/moments.h"
 #include "scenarios/nemesis/registry.h"
 #include "scenarios/spec/fault_kinds.h"
+#include "scenarios/spec/scenario_file.h"
 
 namespace plumbline::scenarios {
 
@@ -19,10 +20,6 @@ constexpr Duration kTriggerWithin = seconds(1);
 bool takes_what_comes(const Fault& fault) {
   if (fault.kind == FaultKind::kPreempt) return false;  // it cannot name one
   return needs_moments(fault) && (fault.trigger ? fault.trigger->probe : fault.only).empty();
-}
-
-bool is_of_first_start(const Fault& fault) {
-  return fault.kind == FaultKind::kCrashAtCall && fault.only == kInFirstStart;
 }
 
 }  // namespace

@@ -22,7 +22,7 @@ std::string describe_amount(const Fault& fault) {
   if (fault.kind == FaultKind::kOwn) return fault.only;
   if (fault.kind == FaultKind::kCrashAtCall)
     return fault.only +
-           (fault.amount == 0 ? "" : (fault.only.empty() ? "call " : ", call ") + number);
+           (fault.amount <= 0 ? "" : (fault.only.empty() ? "call " : ", call ") + number);
   if (unit.empty()) return {};
   if (unit.starts_with("0: ")) {  // "0: one choice; 1: another"
     const std::size_t choice = unit.find(number + ": ");

@@ -20,6 +20,7 @@ inline Scenario as_preflight(Scenario scenario) {
   scenario.swarm.reset();
   scenario.faults.clear();
   scenario.drawn_kinds.clear();
+  if (scenario.on_hosts().shares_boot) scenario.program->server->shares_boot = false;
   scenario.disk.file_system.reset();  // it matters only after a loss of power
   scenario.cluster.nodes = scenario.cluster.nodes.high;
   return scenario;

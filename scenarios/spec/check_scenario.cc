@@ -102,7 +102,9 @@ Problem check_server(const Scenario& scenario) {
              "is not an error of the disk, disk-slow, clock-step, preempt or crash-at-call; "
              "use /swarm/kinds";
   }
-  return {};
+  if (!scenario.on_hosts().shares_boot || may_share_boot(scenario)) return {};
+  return "/program/server/shares_boot: is not possible with a crash in the first start, with an "
+         "offset or a drift in /clock, or with /disk/capacity_kib; remove it";
 }
 
 class FaultCheck {

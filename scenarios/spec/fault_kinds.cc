@@ -224,8 +224,9 @@ constexpr FaultShape kShapes[] = {
     {kPreempt, "preempt", kMom, Targets::kAny, kSpan, 1, kMillion, "single steps a second",
      "Threads of an unchanged program are stopped between two instructions, and the others run.",
      kOnlyIfNamed},
-    {kCrashAtCall, "crash-at-call", kProc, kNodes, kSpan, 0, kMillion,
-     "number of the call since the node's start, or 0 for a rare one",
+    {kCrashAtCall, "crash-at-call", kProc, kNodes, kSpan, -kMillion, kMillion,
+     "number of the call since the node's start, or 0 for a rare one; in a start, -N for the Nth "
+     "rare one",
      "A node loses power, or is killed, just before a change or a sync of a file. Only the "
      "simulator makes it.",
      kNotSimulated | kTakesDown},

@@ -383,6 +383,13 @@ void fields(V& v, ServerSpec& s) {
   v("setup", s.setup, {.doc = "Of a plain command: a line for the shell that runs before it."});
   v("check", s.check, {.doc = "Of a plain command: the line that judges the files after a crash."});
   v("crash", s.crash, {.doc = "The seeds number the cases of `plumbline crash`."});
+  v("shares_boot", s.shares_boot,
+    {.doc = "The run boots as the preflight did, and its seed applies once the servers are ready. "
+            "Each seed sets it anew."});
+  v("poll_interval_ms", s.poll_interval_ms,
+    {.doc = "Time between calls of ready and leader that nothing waits for; by default 5000. With "
+            "0, each is called only when its answer is needed.",
+     .high = kDayMsMax});
 }
 
 template <class V>

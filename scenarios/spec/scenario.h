@@ -425,6 +425,12 @@ struct ServerSpec {
   bool is_compose = false;
   // The nodes that no drawn fault stops or harms. The system sets it; no file has it.
   std::vector<std::uint32_t> spared = {};
+  // The run boots as its preflight did. Its seed and its drawn settings apply only from the moment
+  // at which the servers are ready. REQUIRES: may_share_boot().
+  bool shares_boot = false;
+  // Between two calls of ready() and leader() that nothing waits for; by default 5 s. With 0, each
+  // of them is called only when its answer is needed. The boot does not depend on it.
+  std::optional<std::int64_t> poll_interval_ms = {};
 
   friend bool operator==(const ServerSpec&, const ServerSpec&) = default;
 };

@@ -121,4 +121,13 @@ Duration faults_end(const Scenario& scenario) {
   return milliseconds(scenario.duration_ms - (quiet ? scenario.quiet_ms : 0));
 }
 
+bool is_of_first_start(const Fault& fault) {
+  return fault.kind == FaultKind::kCrashAtCall && fault.only == kInFirstStart;
+}
+
+bool may_share_boot(const Scenario& scenario) {
+  return scenario.clock == ClockSpec{0, 0} && scenario.disk.capacity_kib.high == 0 &&
+         std::ranges::none_of(scenario.faults, is_of_first_start);
+}
+
 }  // namespace plumbline::scenarios

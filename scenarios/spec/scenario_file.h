@@ -40,5 +40,9 @@ void for_each_range(Scenario& scenario, const RangeVisitor& visit);
 std::int64_t clients_of(const Scenario& scenario);
 // Faults end no later than this after the start.
 Duration faults_end(const Scenario& scenario);
+// Whether the fault strikes before the servers are ready.
+bool is_of_first_start(const Fault& fault);
+// Whether no fault and no setting has to act before the servers are ready.
+bool may_share_boot(const Scenario& scenario);
 
 }  // namespace plumbline::scenarios

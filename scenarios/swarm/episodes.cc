@@ -6,6 +6,7 @@
 
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/spec/subject.h"
 #include "scenarios/swarm/occasional_faults.h"
 #include "scenarios/swarm/service_faults.h"
 #include "scenarios/swarm/swarm.h"
@@ -73,8 +74,8 @@ Scenario draw_for_server(const Scenario& scenario, KeyedRandom& random) {
   constexpr std::array kMoments = {"unsynced-send", "unsynced-send", "unsynced-send",
                                    "before-sync",   "before-sync",   "after-sync",
                                    "before-rename", "after-rename"};
-  Scenario drawn =
-      scenario.program->server->pacing ? draw_paced(scenario, random) : draw(scenario, random);
+  const bool is_paced = scenario.swarm && scenario.program->server->pacing;
+  Scenario drawn = is_paced ? draw_paced(scenario, random) : draw(scenario, random);
   for (Fault& fault : drawn.faults) {
     const Key key = Key("swarm.at_moment").with(fault.id);
     const bool can_wait = fault.await_recovery_ms && !fault.await_failover_ms && !fault.at_leader &&
@@ -84,6 +85,10 @@ Scenario draw_for_server(const Scenario& scenario, KeyedRandom& random) {
     if (!is_given && (can_wait || fault.trigger) && random.chance(key, 600'000))
       fault.trigger = {.probe = kMoments[random.below(key.of("swarm.probe"), kMoments.size())]};
   }
+  // A plain command has no boot, and all crash points belong to one run.
+  drawn.program->server->shares_boot = scenario.system != kCommandSubject.system &&
+                                       !scenario.has_crash_points() && !boots_anew(random.seed()) &&
+                                       may_share_boot(drawn);
   return drawn;
 }
 

@@ -21,7 +21,7 @@ Scenario with_paced_faults(Scenario scenario, const std::vector<Fault>& kinds, c
                            bool knows_leader, std::uint64_t seed);
 
 // draw() of swarm.h for a simulated server, at its pacing if it has one. Some faults strike at a
-// sync or a rename.
+// sync or a rename. The run shares the boot of the preflight if it may, unless boots_anew().
 Scenario draw_for_server(const Scenario& scenario, KeyedRandom& random);
 
 }  // namespace plumbline::scenarios

@@ -117,11 +117,13 @@ void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
 void add_crashes_at_calls(Scenario& drawn, KeyedRandom& random) {
   struct Place {
     const char* only;
-    std::uint64_t seeds;  // of five
+    bool is_drawn;
     int faults;
   };
-  // A start that is cut short costs less than a restart under load.
-  constexpr Place kPlaces[] = {{kInFirstStart, 4, 1}, {kInRecovery, 2, 2}, {"", 3, 2}};
+  const std::uint64_t seed = random.seed();
+  const Place places[] = {{kInFirstStart, boots_anew(seed), 1},
+                          {kInRecovery, is_on(kInRecovery, seed, 2), 2},
+                          {"", is_on("", seed, 3), 2}};
   const bool is_named = std::ranges::count(drawn.faults, kCrashAtCall, &Fault::kind) > 0;
   if (!is_named && std::ranges::count(drawn.program->server->occasional_faults, kCrashAtCall) == 0)
     return;
@@ -133,10 +135,10 @@ void add_crashes_at_calls(Scenario& drawn, KeyedRandom& random) {
   }
   const std::vector<std::uint32_t> all = exposed_nodes(drawn);
   std::vector<Fault> added;
-  for (const auto& [only, seeds, faults] : kPlaces) {
+  for (const auto& [only, is_drawn, faults] : places) {
     // Entrypoints are written for a setup without faults, like the function `setup` of a script.
     if (std::string_view(only) == kInFirstStart && drawn.subject().has_images) continue;
-    for (int i = 0; i < faults && (is_named || is_on(only, random.seed(), seeds)); ++i) {
+    for (int i = 0; i < faults && (is_named || is_drawn); ++i) {
       const Key key = occasional_key("fault").with(++id);
       added.push_back(
           {.id = id,
@@ -144,9 +146,11 @@ void add_crashes_at_calls(Scenario& drawn, KeyedRandom& random) {
            .duration = milliseconds(1 + static_cast<std::int64_t>(random.below(key, 100))),
            .nodes = all,
            .only = only});
+      if (added.back().only != kInFirstStart) continue;
       // Otherwise the node that starts first would always be the one.
-      if (added.back().only == kInFirstStart)
-        added.back().nodes = {all[random.below(key.of("swarm.node"), all.size())]};
+      added.back().nodes = {all[random.below(key.of("swarm.node"), all.size())]};
+      // The seeds that boot anew are seven apart, so their numbers might all pick the same call.
+      if (!is_named) added.back().amount = -1 - static_cast<std::int64_t>(seed / 8 % 1'000'000);
     }
   }
   drawn.faults.insert(drawn.faults.begin(), added.begin(), added.end());

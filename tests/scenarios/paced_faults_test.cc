@@ -110,9 +110,67 @@ TEST(OccasionalFaults, CrashesAtCallsComeInTheirShareOfSeedsAndMoveNoOtherFault)
     KeyedRandom again(seed);
     ASSERT_EQ(drawn.faults, draw_for_server(plain, again).faults) << seed;
   }
-  EXPECT_EQ(seeds[kInFirstStart].size(), 40U);
+  EXPECT_EQ(seeds[kInFirstStart], (std::set<std::uint64_t>{4, 11, 18, 25, 32, 47}));
   EXPECT_EQ(seeds[kInRecovery].size(), 20U);
   EXPECT_EQ(seeds[""].size(), 30U);
+}
+
+Scenario default_server() {
+  Scenario suite = without_faults(3);
+  suite.clock = {0, 0};
+  suite.swarm = Swarm{.kinds = {FaultKind::kKill, FaultKind::kPause}};
+  suite.program = {.command = {"server.sh"}};
+  suite.program->server = {.pacing = default_pacing(suite, 2),
+                           .occasional_faults = {FaultKind::kCrashAtCall}};
+  return suite;
+}
+
+Scenario drawn_by(std::uint64_t seed, const Scenario& suite) {
+  KeyedRandom random(seed);
+  return draw_for_server(suite, random);
+}
+
+TEST(SharedBoot, OneSeedInEightOfEachShardAndScenarioCrashesItsOwnBoot) {
+  const Scenario suite = default_server();
+  for (const std::uint64_t parts : {2, 3, 4, 5, 6, 7, 8}) {
+    std::map<std::uint64_t, int> own_boots;
+    for (std::uint64_t seed = 1; seed <= 64 * parts; ++seed) {
+      const Scenario drawn = drawn_by(seed, suite);
+      ASSERT_NE(drawn.on_hosts().shares_boot, std::ranges::any_of(drawn.faults, is_of_first_start));
+      own_boots[seed % parts] += drawn.on_hosts().shares_boot ? 0 : 1;
+    }
+    for (const auto& [part, count] : own_boots) EXPECT_EQ(count, 8) << part << " of " << parts;
+  }
+}
+
+TEST(SharedBoot, TheSeedsThatBootAnewTakeTheCallsOfAStartInTurn) {
+  for (std::int64_t amount = 0; const std::uint64_t seed : {4, 11, 18, 25, 32, 47, 54, 61, 68})
+    EXPECT_EQ(drawn_by(seed, default_server()).faults.front().amount, --amount) << seed;
+}
+
+TEST(SharedBoot, IsNotDrawnIfSomethingActsBeforeTheServersAreReady) {
+  std::vector<Scenario> suites(6, default_server());
+  suites[0].clock.drift_ppm_max = 100;
+  suites[1].clock.offset_ms_max = 100;
+  suites[2].disk.capacity_kib = 1'000;
+  suites[3].swarm->kinds = {FaultKind::kCrashAtCall};
+  suites[4] = drawn_by(4, suites[4]);
+  suites[5].program->server->crash.emplace();
+  for (const Scenario& suite : suites) EXPECT_FALSE(drawn_by(1, suite).on_hosts().shares_boot);
+  Scenario calm = default_server();
+  calm.swarm.reset();
+  EXPECT_TRUE(drawn_by(1, calm).on_hosts().shares_boot);
+  EXPECT_FALSE(drawn_by(4, calm).on_hosts().shares_boot);
+  suites[4].program->server->shares_boot = true;
+  EXPECT_TRUE(problem_of(suites[4]).starts_with("/program/server/shares_boot: "));
+}
+
+TEST(SharedBoot, AbsentMembersAreNotWrittenAndOthersAreReadBack) {
+  const std::string text = to_json(default_server());
+  EXPECT_FALSE(text.contains("shares_boot") || text.contains("poll_interval_ms"));
+  Scenario drawn = drawn_by(1, default_server());
+  drawn.program->server->poll_interval_ms = 0;
+  EXPECT_EQ(parse_scenario(to_json(drawn), "drawn")->on_hosts(), drawn.on_hosts());
 }
 
 }  // namespace

@@ -21,6 +21,11 @@ constexpr const char* kSetUpMark = "data.complete";
 constexpr std::uint64_t kKillPpm = 200'000;
 constexpr std::uint64_t kInsistingPpm = 125'000;
 
+// Of a start with so many ranks. Before the first call, a start has changed nothing.
+std::uint64_t rank_in_turn(std::uint64_t turn, std::uint64_t ranks) {
+  return 2 + turn % (std::max<std::uint64_t>(2, ranks) - 1);
+}
+
 bool is_sync(const sim::FileCall& call) {
   return call.kind == Kind::kSync || call.kind == Kind::kSyncFolder || call.kind == Kind::kSyncAll;
 }
@@ -46,10 +51,9 @@ void ServerCluster::begin_counting(NodeId node) {
   if (state.start_ranks == 0 && server_->start_ranks.contains(node))
     state.start_ranks = server_->start_ranks.at(node);
   if (state.ranks_so_far > 0) state.start_ranks = std::exchange(state.ranks_so_far, 0);
-  // Consecutive seeds and starts take consecutive ranks, so that a few cover a short start. Before
-  // the first call, a start has changed nothing.
+  // Consecutive seeds and starts take consecutive ranks, so that a few cover a short start.
   const std::uint64_t turn = random().seed() + simulation().incarnation(node).value;
-  state.picked_rank = 2 + turn % (std::max<std::uint64_t>(2, state.start_ranks) - 1);
+  state.picked_rank = rank_in_turn(turn, state.start_ranks);
 }
 
 void ServerCluster::before_file_call(NodeId node, const sim::FileCall& call) {
@@ -123,7 +127,10 @@ bool ServerCluster::picks(NodeId node, const Fault& fault, const CallCounts::Cou
   if (fault.only.empty())
     return random().chance(key.with(call.number).with(fault.id),
                            std::max(call.rarity_ppm, fault.insists ? kInsistingPpm : 0));
-  return call.rank == nodes_state_.at(node).picked_rank;
+  const NodeState& state = nodes_state_.at(node);
+  if (fault.amount == 0) return call.rank == state.picked_rank;
+  return call.rank ==
+         rank_in_turn(static_cast<std::uint64_t>(-fault.amount - 1), state.start_ranks);
 }
 
 }  // namespace plumbline::servers

@@ -159,8 +159,12 @@ void handle_read(Program& program, Thread& thread, const Call& call) {
     read_records(program, thread, transfer, timer);
   } else if (kind != FileKind::kNeverBlocks) {
     if (!receive_without_attempt(program, thread, transfer)) move_bytes(program, thread, transfer);
-  } else if (program.scheduler.is_starting() || program.host != nullptr) {
-    program.scheduler.count_progress();  // so that one more library causes no nap
+  } else {
+    // So that one more library causes no nap.
+    if (program.scheduler.is_starting() || program.host != nullptr)
+      program.scheduler.count_progress();
+    // The interrupt of Tracee::run() would cut a read of /dev/zero short.
+    if (transfer.file.is_device) thread.on_wake = [&thread](WokenBy) { thread.finish(); };
   }
 }
 

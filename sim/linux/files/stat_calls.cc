@@ -5,18 +5,22 @@
 // start.
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <optional>
 #include <string>
 
 #include "sim/linux/files/file_model.h"
 #include "sim/linux/supervisor/calls.h"
+#include "sim/linux/supervisor/linux_numbers.h"
 
 namespace plumbline::supervisor {
 namespace {
@@ -73,6 +77,29 @@ struct stat show_lower(ShownNumbers& shown, struct stat file, const LowerFile& l
   return file;
 }
 
+// Saves the stop of an attempt: the supervisor has the thread's root and rights. Returns nothing if
+// the path has a symbolic link, which may lead through /proc/self, or for a rare error.
+std::optional<struct stat> stat_in_place_of(Thread& thread, int folder, const std::string& path,
+                                            Word flags) {
+  if (path.empty() || (flags & ~Word{AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_EMPTY_PATH}) != 0)
+    return std::nullopt;
+  const Descriptor start(
+      path.starts_with('/') ? -1
+                            : ::open((folder == AT_FDCWD ? fmt::format("/proc/{}/cwd", thread.tid())
+                                                         : thread.path_of(folder))
+                                         .c_str(),
+                                     O_PATH | O_CLOEXEC | O_DIRECTORY));
+  const Word follow = (flags & AT_SYMLINK_NOFOLLOW) != 0 ? O_NOFOLLOW : 0;
+  const Word how[] = {O_PATH | O_CLOEXEC | follow, /*mode=*/0, kResolveNoSymlinks};
+  const Descriptor found(
+      static_cast<int>(::syscall(kOpenat2, start.get(), path.c_str(), how, sizeof how)));
+  struct stat file{};
+  if (found.get() < 0 ? errno != ENOENT : ::fstat(found.get(), &file) != 0) return std::nullopt;
+  thread.answer_as_made(0);
+  fail_unless(found.get() >= 0, ENOENT);
+  return file;
+}
+
 // The arguments are those of fstatat.
 struct stat stat_real(Program& program, Thread& thread, int folder, Word address, Word flags) {
   const bool may_be_empty = (flags & AT_EMPTY_PATH) != 0;
@@ -83,6 +110,7 @@ struct stat stat_real(Program& program, Thread& thread, int folder, Word address
     fail_unless(::stat(thread.path_of(folder).c_str(), &file) == 0, EBADF);
     return file;
   }
+  if (const auto file = stat_in_place_of(thread, folder, path, flags)) return *file;
   const long result =
       thread.attempt({SYS_newfstatat,
                       {static_cast<Word>(folder), pass_text(thread, path), thread.scratch, flags}});

@@ -74,6 +74,7 @@ std::vector<Note> SupervisorProcess::exchange(const std::vector<Note>& notes) co
   const sim::OutsideScope outside;
   supervisor::send_notes(socket_, notes);
   std::vector<Note> answer = supervisor::receive_notes(socket_);
+  core_.follow(id_);
   if (answer.empty()) return {supervisor::process_note::ToSimulator::encode(explain_end(id_))};
   PLUMB_ASSERT(ends_answer(answer.back()), "the supervisor's answer is incomplete");
   return answer;

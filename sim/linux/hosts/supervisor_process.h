@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sim/linux/hosts/part.h"
+#include "sim/linux/supervisor/core_follower.h"
 
 namespace plumbline::hosts {
 
@@ -32,6 +33,7 @@ class SupervisorProcess {
 
  private:
   pid_t id_ = -1;
+  mutable supervisor::CoreFollower core_;
   int socket_ = -1;
 };
 

@@ -1,8 +1,6 @@
 #include "sim/linux/supervisor/children.h"
 
-#include <asm/prctl.h>
 #include <fmt/format.h>
-#include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -17,6 +15,7 @@
 
 #include "nodes/base/assert.h"
 #include "sim/linux/protocol/lines.h"
+#include "sim/linux/supervisor/own_traps.h"
 
 namespace plumbline::supervisor {
 namespace {
@@ -39,11 +38,16 @@ void mask_ticks(int how) {
   ::sigprocmask(how, &signals, nullptr);
 }
 
+std::chrono::nanoseconds read_real_clock(clockid_t clock) {
+  timespec time{};
+  ::clock_gettime(clock, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
 std::chrono::nanoseconds cpu_time_of(pid_t process) {
   clockid_t clock = 0;
-  timespec time{};
-  if (::clock_getcpuclockid(process, &clock) == 0) ::clock_gettime(clock, &time);
-  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+  if (::clock_getcpuclockid(process, &clock) != 0) return {};
+  return read_real_clock(clock);
 }
 
 void pin_to_core(pid_t thread, int core) {
@@ -69,10 +73,11 @@ Children::Children(std::chrono::milliseconds hang_after, unsigned steps_on_one_c
   ::sigaction(SIGALRM, &action, nullptr);
   mask_ticks(SIG_SETMASK);
   set_next_tick(kTickPeriod);
+  set_own_traps(true);
 }
 
 Children::~Children() {
-  set_own_cpuid_trap(false);
+  set_own_traps(false);
   const itimerval off{};
   ::setitimer(ITIMER_REAL, &off, nullptr);
   for (const pid_t process : processes_) ::kill(process, SIGKILL);
@@ -88,24 +93,22 @@ Children::~Children() {
 
 void Children::begin_step() {
   cpu_time_before_.reset();
-  if (steps_ % steps_on_one_core_ != 0) return;
+  if (steps_ != 0) return;
   core_ = ::sched_getcpu();
   pin_to_core(0, core_);
 }
 
 void Children::end_step() {
-  set_own_cpuid_trap(false);
-  if (++steps_ % steps_on_one_core_ == 0)
-    ::sched_setaffinity(0, sizeof allowed_cores_, &allowed_cores_);
+  if (++steps_ >= steps_on_one_core_) leave_core();
+}
+
+void Children::leave_core() {
+  steps_ = 0;
+  ::sched_setaffinity(0, sizeof allowed_cores_, &allowed_cores_);
 }
 
 void Children::move_to_own_core(pid_t thread, int& core) const {
   if (core != core_) pin_to_core(thread, core = core_);
-}
-
-void Children::set_own_cpuid_trap(bool traps) {
-  if (std::exchange(traps_cpuid_, traps) != traps)
-    ::syscall(SYS_arch_prctl, ARCH_SET_CPUID, !traps);
 }
 
 int Children::kill(pid_t process) {
@@ -164,14 +167,13 @@ int Children::wait_for_birth(pid_t thread) {
 }
 
 void Children::do_aside(const std::function<void()>& work) {
-  set_own_cpuid_trap(false);
   const std::chrono::nanoseconds before = cpu_time_of(0);
   work();
   if (cpu_time_before_) *cpu_time_before_ += cpu_time_of(0) - before;
 }
 
 void Children::check_cpu_time(pid_t thread) {
-  const auto now = std::chrono::steady_clock::now();
+  const std::chrono::nanoseconds now = read_real_clock(CLOCK_MONOTONIC_COARSE);  // without rdtsc
   if (now < next_check_) return;
   next_check_ = now + kCheckPeriod;
   std::chrono::nanoseconds used = cpu_time_of(0);

@@ -26,8 +26,8 @@ std::string name_of_thread(pid_t thread);
 // Order of calls: begin_step(); wait() after each resumption of a thread; end_step(). The limit of
 // CPU time applies to one step.
 //
-// Invariants: wait() returns each status once, and only for the thread that it belongs to. The
-// supervisor executes cpuid only after set_own_cpuid_trap(false).
+// Invariants: wait() returns each status once, and only for the thread that it belongs to. While
+// the object exists, the supervisor has the traps of own_traps.h.
 class Children {
  public:
   explicit Children(std::chrono::milliseconds hang_after, unsigned steps_on_one_core = 1);
@@ -41,12 +41,10 @@ class Children {
   // and waking another core is slow. After some steps, the kernel may move the supervisor.
   void begin_step();
   void end_step();
+  // Lets the kernel move the supervisor now. Call it before a fork of the supervisor.
+  void leave_core();
   // `core` is where the thread was last, and is updated.
   void move_to_own_core(pid_t thread, int& core) const;
-  // Whether the instruction cpuid traps in the supervisor itself. The kernel writes a register of
-  // the processor at each switch between two threads that differ in this. In a virtual machine
-  // that can be most of the cost of a stop, so during a step the supervisor follows its threads.
-  void set_own_cpuid_trap(bool traps);
   // Returns the status of waitpid at the thread's next stop or end. Throws at a hang, and if
   // SIGKILL has come from outside.
   int wait(pid_t thread);
@@ -69,9 +67,8 @@ class Children {
   std::optional<std::chrono::nanoseconds> cpu_time_before_;
   cpu_set_t allowed_cores_{};
   unsigned steps_ = 0;
-  std::chrono::steady_clock::time_point next_check_;
+  std::chrono::nanoseconds next_check_{};
   int core_ = -1;
-  bool traps_cpuid_ = false;
   std::set<pid_t> processes_;
   std::map<pid_t, int> early_;  // statuses that came during a wait for another thread
 };

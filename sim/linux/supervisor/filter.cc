@@ -1,11 +1,18 @@
 #include "sim/linux/supervisor/filter.h"
 
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <sched.h>
 #include <seccomp.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 
 #include <csignal>
+#include <map>
 #include <vector>
+
+#include "sim/linux/descriptors/descriptor.h"
 
 namespace plumbline::supervisor {
 
@@ -17,20 +24,7 @@ scmp_arg_cmp test_of(const Condition& condition, Word value) {
                               : scmp_arg_cmp{index, SCMP_CMP_MASKED_EQ, condition.mask, value};
 }
 
-}  // namespace
-
-bool is_watched(const Call& call) {
-  switch (call.number) {
-    case SYS_fork:
-    case SYS_vfork: return true;
-    case SYS_clone:
-      return (call.args[0] & CLONE_THREAD) == 0 && row_of(SYS_clone).on_node.lets_pass(call);
-    case SYS_rt_sigaction: return call.args[0] == SIGCHLD;
-    default: return false;
-  }
-}
-
-bool install_filter(Passing passing) {
+std::string build_filter(Passing passing) {
   scmp_filter_ctx filter = ::seccomp_init(SCMP_ACT_TRACE(0));
 #if SCMP_VER_MAJOR > 2 || SCMP_VER_MINOR >= 5
   // A binary tree in place of a list: the kernel runs the filter for each number when it loads it.
@@ -59,9 +53,42 @@ bool install_filter(Passing passing) {
                                         static_cast<unsigned>(tests.size()), tests.data());
     }
   }
-  error |= ::seccomp_load(filter);
+  // Some machines forbid memfd_create. A socket has room for the largest filter.
+  int ends[2] = {-1, -1};
+  error |= ::socketpair(AF_UNIX, SOCK_STREAM, 0, ends);
+  const Descriptor reading_end(ends[0]);
+  error |= ::seccomp_export_bpf(filter, Descriptor(ends[1]).get());
   ::seccomp_release(filter);
-  return error == 0;
+  char code[BPF_MAXINSNS * sizeof(sock_filter)];
+  const ssize_t size = ::recv(reading_end.get(), code, sizeof code, MSG_WAITALL);
+  return error == 0 && size > 0 ? std::string(code, size) : "";
+}
+
+}  // namespace
+
+bool is_watched(const Call& call) {
+  switch (call.number) {
+    case SYS_fork:
+    case SYS_vfork: return true;
+    case SYS_clone:
+      return (call.args[0] & CLONE_THREAD) == 0 && row_of(SYS_clone).on_node.lets_pass(call);
+    case SYS_rt_sigaction: return call.args[0] == SIGCHLD;
+    default: return false;
+  }
+}
+
+const std::string& filter_code(Passing passing) {
+  static std::map<Passing, std::string> built;
+  std::string& code = built[passing];
+  if (code.empty()) code = build_filter(passing);
+  return code;
+}
+
+bool install_filter(const std::string& code) {
+  const sock_fprog program{static_cast<unsigned short>(code.size() / sizeof(sock_filter)),
+                           reinterpret_cast<sock_filter*>(const_cast<char*>(code.data()))};
+  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+         ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
 }
 
 }  // namespace plumbline::supervisor

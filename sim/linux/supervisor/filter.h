@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string>
+
 #include "sim/linux/supervisor/call_table.h"
 
 // The seccomp filter. Invariant: a call that stops is one that Treatment::lets_pass() rejects, or a
@@ -13,8 +15,11 @@ enum class Passing { kOfNode, kOfHost, kNothing };
 // stop is no event of the run. It takes no simulated time, and no other thread runs.
 bool is_watched(const Call& call);
 
-// Makes each other system call of this process and its descendants stop for the tracer. Returns
-// false if the kernel forbids that.
-bool install_filter(Passing passing);
+// The filter's code, in classic BPF, or nothing if it cannot be built. That takes a millisecond, so
+// a process does it once, and its forks inherit the result.
+const std::string& filter_code(Passing passing);
+// Makes each system call of this process and its descendants that does not pass stop for the
+// tracer. Returns false if the kernel forbids that.
+bool install_filter(const std::string& code);
 
 }  // namespace plumbline::supervisor

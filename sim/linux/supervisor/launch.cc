@@ -20,6 +20,7 @@
 #include "sim/linux/descriptors/exec_words.h"
 #include "sim/linux/machine/fixed_machine.h"
 #include "sim/linux/protocol/lines.h"
+#include "sim/linux/supervisor/own_traps.h"
 
 namespace plumbline::supervisor {
 namespace {
@@ -29,7 +30,8 @@ constexpr int kFilterFailed = 255;
 
 // Resets what the program would otherwise inherit from the shell that started the simulator.
 [[noreturn]] void become_program(const Invocation& invocation, const std::array<int, 3>& streams,
-                                 Passing passing) {
+                                 const std::string& filter) {
+  set_own_traps(false);
   ::personality(ADDR_NO_RANDOMIZE);  // probe_machine() reports if this fails
   for (int i = 0; i < 3; ++i) ::dup2(streams[i], i);
   if (invocation.logs_stdout) ::dup2(STDERR_FILENO, STDOUT_FILENO);
@@ -47,7 +49,7 @@ constexpr int kFilterFailed = 255;
   const std::vector<char*> words = descriptors::pointers_to(invocation.words);
   environ = variables.data();  // for its PATH
   // An allocator may read the clock, so nothing allocates after rdtsc is turned off.
-  if (!install_filter(passing) || ::prctl(PR_SET_TSC, PR_TSC_SIGSEGV) != 0) ::_exit(kFilterFailed);
+  if (!install_filter(filter) || ::prctl(PR_SET_TSC, PR_TSC_SIGSEGV) != 0) ::_exit(kFilterFailed);
   ::execvpe(words[0], words.data(), variables.data());
   ::_exit(errno);
 }
@@ -72,6 +74,7 @@ void set_soft_limit(pid_t process, int resource, rlim_t value) {
 
 Tracee launch(const Invocation& invocation, const std::array<int, 3>& streams, Children& children,
               Passing passing) {
+  const std::string& filter = filter_code(passing);
   int gate[2] = {};
   const pid_t child = ::pipe(gate) == 0 ? ::fork() : -1;
   if (child < 0) throw cannot_start(invocation.words.at(0), errno);
@@ -79,7 +82,7 @@ Tracee launch(const Invocation& invocation, const std::array<int, 3>& streams, C
     // If the supervisor dies before it traces the child, the pipe ends without a byte.
     ::close(gate[1]);
     if (char byte = 0; ::read(gate[0], &byte, 1) != 1) ::_exit(1);
-    become_program(invocation, streams, passing);
+    become_program(invocation, streams, filter);
   }
   children.add(child);
   constexpr long kOptions = PTRACE_O_EXITKILL | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACEEXEC |

@@ -61,9 +61,9 @@ OpenFile Streams::look_up(pid_t thread, int descriptor) const {
   struct stat file{};
   if (::stat(path.c_str(), &file) != 0) return {};
   OpenFile found{classify(path, file), S_ISFIFO(file.st_mode) ? file.st_ino : 0,
-                 S_ISSOCK(file.st_mode) ? file.st_ino : 0};
+                 S_ISSOCK(file.st_mode) ? file.st_ino : 0, S_ISCHR(file.st_mode)};
   for (const auto& [command, streams] : standard) {
-    if (const auto kind = streams.kind_of(file)) found = {*kind, file.st_ino, 0, command};
+    if (const auto kind = streams.kind_of(file)) found = {*kind, file.st_ino, 0, false, command};
   }
   return known_[{thread, descriptor}] = found;
 }

@@ -38,6 +38,7 @@ struct OpenFile {
   // These name a pipe or a socket in all threads, and also after dup and fork. Otherwise 0.
   ino_t pipe = 0;
   ino_t socket = 0;
+  bool is_device = false;
   CommandId command = 0;  // of a standard stream
 };
 

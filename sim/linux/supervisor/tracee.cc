@@ -14,14 +14,14 @@
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
-#include <fstream>
-#include <map>
 #include <tuple>
 #include <utility>
 
 #include "nodes/base/assert.h"
+#include "sim/linux/inputs/whole_file.h"
 #include "sim/linux/protocol/lines.h"
 #include "sim/linux/supervisor/filter.h"
+#include "sim/linux/supervisor/linux_numbers.h"
 
 namespace plumbline::supervisor {
 namespace {
@@ -33,6 +33,16 @@ constexpr long kRestartLater = -516;    // ERESTART_RESTARTBLOCK
 
 constexpr Word kIgnoredByDefault = (1 << SIGCHLD | 1 << SIGCONT | 1 << SIGURG | 1 << SIGWINCH) >> 1;
 
+// An interrupt comes only after much CPU time, so it never finds these calls asleep, and otherwise
+// they do not look at signals. A read arrives here only for a file that never blocks.
+bool ignores_interrupt(long number) {
+  constexpr long kNumbers[] = {
+      SYS_read,   SYS_pread64,   SYS_open,    SYS_openat,   SYS_close,      SYS_dup2,
+      SYS_dup3,   SYS_epoll_ctl, SYS_stat,    SYS_lstat,    SYS_newfstatat, SYS_statx,
+      SYS_access, SYS_faccessat, kFaccessat2, SYS_readlink, SYS_readlinkat, SYS_chdir};
+  return std::ranges::contains(kNumbers, number);
+}
+
 bool is_interrupt(int status) { return status >> 16 == PTRACE_EVENT_STOP; }
 
 void check_copied(ssize_t copied, std::size_t size) {
@@ -42,13 +52,22 @@ void check_copied(ssize_t copied, std::size_t size) {
   if (copied != static_cast<ssize_t>(size)) throw BadAddress{};
 }
 
-std::map<std::string, Word> signal_masks(pid_t thread) {
-  std::map<std::string, Word> masks;
-  std::ifstream status(fmt::format("/proc/{}/status", thread));
-  for (std::string name, value; std::getline(std::getline(status, name, ':'), value);) {
-    masks[name] = std::strtoull(value.c_str(), nullptr, 16);
-  }
-  return masks;
+// All are 0 if the thread has gone.
+struct SignalMasks {
+  Word pending = 0;  // for the thread or its process
+  Word blocked = 0;
+  Word ignored = 0;
+  Word caught = 0;
+};
+
+SignalMasks signal_masks(pid_t thread) {
+  const std::string status = inputs::bytes_of_file(fmt::format("/proc/{}/status", thread));
+  const auto mask = [&](std::string_view name) -> Word {
+    const std::size_t at = status.find(name);
+    return at == std::string::npos ? 0 : std::strtoull(&status[at + name.size()], nullptr, 16);
+  };
+  return {mask("\nSigPnd:") | mask("\nShdPnd:"), mask("\nSigBlk:"), mask("\nSigIgn:"),
+          mask("\nSigCgt:")};
 }
 
 }  // namespace
@@ -78,7 +97,7 @@ void Tracee::start(int request, int signal) {
   is_answered_as_made_ = false;
   if (std::exchange(has_changed_registers_, false)) ::ptrace(PTRACE_SETREGS, tid_, 0, &registers_);
   children_.move_to_own_core(tid_, core_);
-  children_.set_own_cpuid_trap(traps_cpuid);
+  address_of_text_ = 0;
   ::ptrace(static_cast<decltype(PTRACE_CONT)>(request), tid_, 0, long{signal});
 }
 
@@ -104,7 +123,8 @@ int Tracee::run(int signal) {
   const int request = stops_at_all_calls ? PTRACE_SYSCALL : PTRACE_CONT;
   if (!patience) return resume(request, signal);
   // An interrupt might cut this call short, or make the filter stop it twice.
-  if (is_before_call() || is_entering_call()) {
+  const bool is_safe = is_before_call() && !may_have_interrupt_ && ignores_interrupt(call().number);
+  if (!is_safe && (is_before_call() || is_entering_call())) {
     const int status = resume(PTRACE_SYSCALL, signal);
     if (stops_at_all_calls || !WIFSTOPPED(status) || status >> 16 != 0) return status;
   }
@@ -288,12 +308,14 @@ void Tracee::read(Word address, void* into, std::size_t size) const {
 }
 
 void Tracee::write(Word address, std::string_view bytes) const {
+  address_of_text_ = 0;
   const iovec here{const_cast<char*>(bytes.data()), bytes.size()};
   const iovec there{std::bit_cast<void*>(address), bytes.size()};
   check_copied(::process_vm_writev(tid_, &here, 1, &there, 1, 0), bytes.size());
 }
 
 std::string Tracee::read_text(Word address) const {
+  if (address != 0 && address == address_of_text_) return text_;
   std::string text;
   for (;;) {
     char piece[256];  // aligned, so that it lies within one page
@@ -301,33 +323,30 @@ std::string Tracee::read_text(Word address) const {
     read(address + text.size(), piece, size);
     const std::size_t length = ::strnlen(piece, size);
     text.append(piece, length);
-    if (length < size) return text;
+    if (length == size) continue;
+    address_of_text_ = address;
+    return text_ = text;
   }
 }
 
 bool Tracee::has_signal() const {
-  auto masks = signal_masks(tid_);
-  const Word ignored = masks["SigIgn"] | (kIgnoredByDefault & ~masks["SigCgt"]);
-  return ((masks["SigPnd"] | masks["ShdPnd"]) & ~masks["SigBlk"] & ~ignored) != 0;
+  const SignalMasks masks = signal_masks(tid_);
+  const Word ignored = masks.ignored | (kIgnoredByDefault & ~masks.caught);
+  return (masks.pending & ~masks.blocked & ~ignored) != 0;
 }
 
-bool Tracee::has_handler(int signal) const {
-  return signal_masks(tid_)["SigCgt"] >> (signal - 1) & 1;
-}
+bool Tracee::has_handler(int signal) const { return signal_masks(tid_).caught >> (signal - 1) & 1; }
 
-bool Tracee::is_pending(int signal) const {
-  auto masks = signal_masks(tid_);
-  return (masks["SigPnd"] | masks["ShdPnd"]) >> (signal - 1) & 1;
-}
+bool Tracee::is_pending(int signal) const { return signal_masks(tid_).pending >> (signal - 1) & 1; }
 
 bool Tracee::is_ignored_or_pending(int signal) const {
-  auto masks = signal_masks(tid_);
-  return (masks["SigIgn"] | masks["SigPnd"] | masks["ShdPnd"]) >> (signal - 1) & 1;
+  const SignalMasks masks = signal_masks(tid_);
+  return (masks.ignored | masks.pending) >> (signal - 1) & 1;
 }
 
 bool Tracee::is_fatal(int signal) const {
-  auto masks = signal_masks(tid_);
-  return ~(masks["SigCgt"] | masks["SigIgn"] | kIgnoredByDefault) >> (signal - 1) & 1;
+  const SignalMasks masks = signal_masks(tid_);
+  return ~(masks.caught | masks.ignored | kIgnoredByDefault) >> (signal - 1) & 1;
 }
 
 std::string Tracee::path_of(int descriptor) const {

@@ -107,6 +107,7 @@ class Tracee {
 
   void read(Word address, void* into, std::size_t size) const;
   void write(Word address, std::string_view bytes) const;
+  // Until the thread runs again, the same address gives the same text.
   std::string read_text(Word address) const;
   template <class T>
   T load(Word address) const {
@@ -160,6 +161,8 @@ class Tracee {
   bool has_changed_registers_ = false;
   bool is_stopped_by_filter_ = false;
   bool is_answered_as_made_ = false;
+  mutable Word address_of_text_ = 0;  // several models read the path of one call
+  mutable std::string text_;
   std::optional<Call> fork_;         // as the program has made it, while the kernel makes another
   bool may_have_interrupt_ = false;  // that came too late, and would stop the thread once more
 };

@@ -373,3 +373,27 @@ HOST_CASE(a_signal_ends_the_wait_at_a_named_pipe) {
 }
 
 }  // namespace
+
+HOST_CASE(stat_resolves_paths_for_the_calling_process) {
+  mkdir("folder", 0700);
+  const int file = dup2(make("folder/file", "abc"), 77);
+  const int folder = open("folder", O_RDONLY);
+  symlink("/proc/self/fd/77", "to_descriptor");
+  symlink("absent", "dangling");
+  const auto size_of = [](int start, const char* path, int flags = 0) -> long {
+    struct stat found{};
+    return fstatat(start, path, &found, flags) == 0 ? found.st_size : -1;
+  };
+  SHOW(size_of(AT_FDCWD, "/dev/fd/77"));
+  SHOW(size_of(AT_FDCWD, "to_descriptor"));
+  SHOW(size_of(AT_FDCWD, "dangling"));
+  SHOW(size_of(AT_FDCWD, "dangling", AT_SYMLINK_NOFOLLOW));
+  SHOW(size_of(AT_FDCWD, "folder/file/"));
+  SHOW(size_of(folder, "file"));
+  SHOW(size_of(folder, "../folder/absent"));
+  SHOW(size_of(folder, "file", 1));
+  SHOW(size_of(file, "file"));
+  SHOW(size_of(78, "file"));
+  chdir("folder");
+  SHOW(size_of(AT_FDCWD, "file"));
+}

@@ -105,12 +105,15 @@ void compute_between_calls() {
   const int folder = open("/usr/bin", O_RDONLY);
   static char entries[1 << 20];
   const long size = syscall(SYS_getdents64, folder, entries, sizeof entries);
+  const int zeros = open("/dev/zero", O_RDONLY);
+  static char block[16 << 20];
   int short_reads = 0;
   for (int i = 0; i < 100; ++i) {
     for (int k = 0; k < i % 20; ++k) {
       lseek(folder, 0, SEEK_SET);
       short_reads += syscall(SYS_getdents64, folder, entries, sizeof entries) != size;
     }
+    if (i % 10 == 0) short_reads += read(zeros, block, sizeof block) != sizeof block;
     for (counter = 0; counter < i * 20'000;) counter = counter + 1;
     if (i % 2 == 0 && fork() == 0) _exit(0);
     wait(nullptr);

@@ -20,7 +20,7 @@ TEST(CoreFollower, FollowsEachCoreAndGetsItsOwnBack) {
   ::sched_getaffinity(0, sizeof all, &all);
   const pid_t other = ::fork();
   ASSERT_GE(other, 0);
-  while (other == 0) ::pause();
+  if (other == 0) ::_exit(::pause());
   {
     CoreFollower follower;
     for (int core = 0; core < CPU_SETSIZE; ++core) {

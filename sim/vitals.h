@@ -7,6 +7,24 @@
 
 namespace plumbline::sim {
 
+// CPU time of unchanged programs on hosts, and of their supervisors. These are no children of the
+// simulator, so the kernel does not count it for that process.
+struct HostedTimes {
+  std::int64_t servers_us = 0;
+  std::int64_t clients_us = 0;  // with test commands, works and checks
+  std::int64_t probes_us = 0;
+  std::int64_t supervisors_us = 0;
+
+  std::int64_t total_us() const { return servers_us + clients_us + probes_us + supervisors_us; }
+  HostedTimes& operator+=(const HostedTimes& other) {
+    servers_us += other.servers_us;
+    clients_us += other.clients_us;
+    probes_us += other.probes_us;
+    supervisors_us += other.supervisors_us;
+    return *this;
+  }
+};
+
 // Where the simulation of this thread is. It lies in memory that the parent process shares, which
 // can therefore notice a hang, and knows the place of any death.
 struct Vitals {
@@ -32,6 +50,7 @@ struct Vitals {
   bool waits_for_children = false;
   // The parent asks such a run to end after this event, and to judge what has happened.
   bool is_interrupted = false;
+  HostedTimes hosted = {};
 };
 
 // So many events without a delay, at one simulated time, count as endless.
@@ -39,6 +58,12 @@ constexpr std::uint64_t kScheduledForNowMax = 100'000;
 
 // nullptr unless a parent process watches this thread.
 inline constinit thread_local Vitals* vitals = nullptr;
+
+// Of this process, and of the jobs that it has waited for.
+inline constinit thread_local HostedTimes hosted_outside_of_jobs = {};
+inline HostedTimes& hosted_times() {
+  return vitals != nullptr ? vitals->hosted : hosted_outside_of_jobs;
+}
 
 // Marks code to which Vitals::event_time_max applies. Checkers, which may take long, are outside.
 class TimedScope {

@@ -248,6 +248,17 @@ const network::LinkState& Simulation::link(NodeId from, NodeId to) const {
   return net_->state(machine(from).index, machine(to).index);
 }
 
+void Simulation::take_settings(const Options& options) {
+  DiskSettings disk = options.disk;
+  disk.capacity_bytes = engine_->options.disk.capacity_bytes;
+  disk.file_system = engine_->options.disk.file_system;
+  engine_->options.disk = disk;
+  engine_->options.network = options.network;
+  for (const NodeId from : ids_) {
+    for (const NodeId to : ids_) set_link_settings(from, to, options.network);
+  }
+}
+
 void Simulation::set_link_settings(NodeId from, NodeId to, const network::LinkSettings& settings) {
   net_->set_settings(machine(from).index, machine(to).index, settings);
 }

@@ -102,6 +102,10 @@ class Simulation {
   // factory.
   Node* node(NodeId id) const;
 
+  // From now on, all links and disks have the settings of these options. The capacities of disks
+  // and the rules of their file systems stay.
+  void take_settings(const Options& options);
+
   // -- Network, one direction at a time.
   void set_link(NodeId from, NodeId to, const network::LinkState& state);
   const network::LinkState& link(NodeId from, NodeId to) const;

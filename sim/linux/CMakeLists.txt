@@ -9,7 +9,8 @@ if(SECCOMP_INCLUDE)
 else()
   message(STATUS "Without x86-64 and libseccomp, `plumbline sim --bin` runs only lockstep nodes")
   plumbline_sources(traced)
-  set(untraced machine/environment machine/fixed_machine protocol/host_protocol protocol/lines
+  set(untraced machine/environment machine/fixed_machine park/keeper
+    protocol/host_protocol protocol/keeper_calls protocol/lines
     supervisor/machine_probe supervisor/supervisor threads/family threads/pace
     threads/preemption_plan threads/scheduler)
   list(JOIN untraced | untraced)

@@ -15,7 +15,7 @@ ALLOWED = f"{tree.HERE}/banned_calls_allowed.txt"
 SIMULATED = ("nodes", "network", "sim")
 # It is a process of its own, whose job is to make system calls; and what reads the machine for it.
 SUPERVISOR = tuple(f"sim/linux/{part}" for part in (
-    "debug/*.cc debug/*.h descriptors files images inputs machine protocol/*.cc protocol/*.h "
+    "debug/*.cc debug/*.h descriptors files images inputs machine park protocol/*.cc protocol/*.h "
     "records sockets supervisor threads").split())
 CORES = ("nodes/raft", "nodes/etcd/mvcc", "nodes/service/lease", "nodes/service/watch",
          "nodes/partition/two_phase", "nodes/ring/hash_ring")

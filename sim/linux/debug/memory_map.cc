@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <fstream>
 
+#include <sys/sysmacros.h>
 #include "sim/linux/threads/vdso.h"
 
 namespace plumbline::supervisor {
@@ -29,12 +30,18 @@ std::vector<Mapping> read_list_of_mappings(pid_t thread, const char* file) {
       return !all.empty() && line.starts_with(field) &&
              std::sscanf(line.c_str(), "%*s %lu", &kib) == 1;
     };
-    if (std::sscanf(line.c_str(), "%lx-%lx %4s %lx %*s %*u %n", &one.start, &one.end, rights,
-                    &one.offset, &name_at) == 4) {
+    unsigned major = 0, minor = 0;
+    if (std::sscanf(line.c_str(), "%lx-%lx %4s %lx %x:%x %lu %n", &one.start, &one.end, rights,
+                    &one.offset, &major, &minor, &one.inode, &name_at) == 7) {
       one.rights = rights;
+      one.device = makedev(major, minor);
       one.name = line.substr(name_at);
+      // A fork has such a file in place of shared memory, which has no descriptor.
+      if (one.name.starts_with("/memfd:/")) one.name.erase(0, one.name.find('/', 1));
       all.push_back(one);
     }
+    if (!all.empty() && line.starts_with("VmFlags:")) all.back().flags = line;
+    if (has("Swap:")) all.back().swapped_bytes = kib << 10;
     if (has("Rss:") || has("Swap:")) all.back().used_bytes += kib << 10;
     if (has("Anonymous:") || has("Swap:")) all.back().own_bytes += kib << 10;
   }
@@ -50,7 +57,9 @@ ProcessMemory::ProcessMemory(pid_t thread)
       memory_(open_in_proc_of(thread, "mem")),
       page_map_(open_in_proc_of(thread, "pagemap")) {}
 
-std::vector<std::uint64_t> ProcessMemory::used_pages(std::uint64_t start, std::uint64_t end) const {
+std::vector<std::uint64_t> ProcessMemory::used_pages(std::uint64_t start, std::uint64_t end,
+                                                     bool only_own) const {
+  const std::uint64_t of_file = only_own ? std::uint64_t{1} << 61 : 0;
   constexpr std::uint64_t kPresentOrSwapped = std::uint64_t{3} << 62;
   constexpr std::uint64_t kPagesAtOnce = 8'192;
   std::vector<std::uint64_t> pages;
@@ -62,7 +71,7 @@ std::vector<std::uint64_t> ProcessMemory::used_pages(std::uint64_t start, std::u
         ::pread(page_map_.get(), entries.data(), entries.size() * sizeof entries[0],
                 static_cast<off_t>(at / kPageBytes * sizeof entries[0]));
     for (const std::uint64_t entry : entries) {
-      if ((entry & kPresentOrSwapped) != 0) pages.push_back(at);
+      if ((entry & kPresentOrSwapped) != 0 && (entry & of_file) == 0) pages.push_back(at);
       at += kPageBytes;
     }
   }

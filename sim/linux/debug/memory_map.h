@@ -20,6 +20,10 @@ struct Mapping {
   // In memory or in swap, and those of them that no file has.
   std::uint64_t used_bytes = 0;
   std::uint64_t own_bytes = 0;
+  std::uint64_t swapped_bytes = 0;
+  std::string flags = {};  // the line VmFlags
+  dev_t device = 0;
+  ino_t inode = 0;
 
   bool has_right(char right) const { return rights.find(right) != std::string::npos; }
   bool has_file() const { return name.starts_with('/'); }
@@ -37,7 +41,9 @@ class ProcessMemory {
   // Empty if the process has ended.
   const std::vector<Mapping>& mappings() const { return mappings_; }
   // The addresses of the pages in this range that are in memory or in swap.
-  std::vector<std::uint64_t> used_pages(std::uint64_t start, std::uint64_t end) const;
+  // With `only_own`, those that no file has.
+  std::vector<std::uint64_t> used_pages(std::uint64_t start, std::uint64_t end,
+                                        bool only_own = false) const;
   // Empty if it has only zeros, or cannot be read, as after the end of a file.
   std::string read_page(std::uint64_t address) const;
 

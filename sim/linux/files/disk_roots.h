@@ -33,6 +33,9 @@ struct DiskRoot {
   // Of a split folder (split_overlay.h): a mount that has caused the split.
   std::string inner_mount = {};
   std::vector<dev_t> devices_of_parts = {};
+  // Whether this mount has files of its own that a program can change, and the layer with those.
+  bool can_change = false;
+  Descriptor upper = Descriptor();
 };
 
 // What programs see of a file in an overlay of the layout, until the host changes it.

@@ -41,7 +41,7 @@ class FileModel final : public Model {
   bool handle(Thread& thread, const Call& call) override {
     if (call.number == SYS_inotify_add_watch) return add_watch(thread, call);
     if (call.number == SYS_getdents64) {
-      list_folder(mirror_, thread, call);
+      list_folder(mirror_, shown_, thread, call);
       return true;
     }
     if (open_named_pipe(thread, call)) return true;
@@ -69,6 +69,16 @@ class FileModel final : public Model {
 
   std::optional<Nanos> next_deadline() const override {
     return mirror_.watches_pages() ? std::optional(next_report_) : std::nullopt;
+  }
+
+  void check_copy() const override {
+    require_copy(!mirror_.has_requests(), "a thread waits for its disk");
+    require_copy(!pipes_.has_waiter(), "a thread waits for a named pipe");
+  }
+
+  void follow_fork(const Renumbering& numbers) override {
+    mirror_.follow_fork(numbers);
+    shown_.follow_fork(numbers);
   }
 
   void shut_down() override {

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include <set>
 #include "sim/linux/files/mirror.h"
 
 // The files of a host. They are real files in memory, so the kernel does reads, mappings and locks.
@@ -36,9 +37,6 @@ RealFile find_file(const Program& program, const Thread& thread, const Call& cal
 // name_calls.cc: creates, renames and removes files.
 bool handle_name_call(Mirror& mirror, Thread& thread, const Call& call);
 
-// folder_calls.cc: getdents64.
-void list_folder(Mirror& mirror, Thread& thread, const Call& call);
-
 // content_calls.cc: reads, writes, syncs and O_DIRECT.
 bool handle_content_call(Mirror& mirror, Thread& thread, const Call& call);
 // REQUIRES: `file` is borrowed from a thread.
@@ -63,12 +61,20 @@ bool handle_attribute_call(Mirror& mirror, Thread& thread, const Call& call);
 // stat_calls.cc: stat and statfs, without the numbers that differ between runs.
 struct ShownNumbers {
   explicit ShownNumbers(const Mirror& mirror);
+  void follow_fork(const Renumbering& numbers);
+  // Of a file that is not on the disk. Those of the run have other real numbers in a fork.
+  ino_t inode_of(const struct stat& real);
 
+  KernelState& kernel;
   std::map<dev_t, dev_t> devices;
   dev_t last_device = 0;
   dev_t last_virtual_device = 0;  // up to this one, real times say nothing about contents
-  std::map<std::pair<dev_t, ino_t>, ino_t> inodes;
+  std::set<dev_t> of_run;         // the real devices that the run has mounted
+  std::map<FileKey, ino_t> inodes;
+  ino_t last_inode = 0;
 };
 bool handle_stat_call(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call);
+// folder_calls.cc: getdents64.
+void list_folder(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call);
 
 }  // namespace plumbline::supervisor

@@ -1,5 +1,5 @@
-// getdents64 for the folders of the disk. Like ext4, it returns names in the order of a seeded
-// hash.
+// getdents64 for the folders that a run can change. Like ext4, it returns names in the order of a
+// seeded hash.
 //
 // Invariant: a descriptor's position is the least hash that it has not yet returned. So a name that
 // stays is returned exactly once, whatever else changes during the listing.
@@ -62,29 +62,30 @@ Listing list_from(const Mirror& mirror, const RealFile& folder, off_t position) 
 }
 
 // Some file systems list no types.
-FolderEntry show_entry(const Mirror& mirror, const RealFile& folder, const std::string& name,
-                       FolderEntry real) {
+FolderEntry show_entry(const Mirror& mirror, ShownNumbers& shown, const RealFile& folder,
+                       const std::string& name, FolderEntry real) {
   struct stat file{};
   if (::fstatat(folder.handle.get(), name.c_str(), &file, AT_SYMLINK_NOFOLLOW) != 0) return real;
   const auto type = static_cast<unsigned char>(IFTODT(file.st_mode));
   if (const FileRecord* const record = find_record(file); record != nullptr && record->number != 0)
     return {record->number, type};
-  if (!mirror.has_layout()) return real;
+  if (!mirror.has_layout()) return {shown.inode_of(file), type};
   const std::filesystem::path above = folder.path();
   const auto lower = mirror.roots().lower_file(name == "."    ? above
                                                : name == ".." ? above.parent_path()
                                                               : above / name,
                                                file);
-  return {lower ? lower->number : real.inode, type};
+  return {lower ? lower->number : shown.inode_of(file), type};
 }
 
 }  // namespace
 
-void list_folder(Mirror& mirror, Thread& thread, const Call& call) {
+void list_folder(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call) {
   mirror.program.scheduler.make_call_instant();
   const RealFile folder(borrow_descriptor(mirror.program, thread, call.int_arg(0)));
   if (!S_ISDIR(folder.status.st_mode) ||
-      (!mirror.is_on_disk(folder) && !mirror.roots().is_of_layout(folder.path())))
+      (!shown.of_run.contains(folder.status.st_dev) && !mirror.is_on_disk(folder) &&
+       !mirror.roots().is_of_layout(folder.path())))
     return;
   off_t position = ::lseek(folder.handle.get(), 0, SEEK_CUR);
   fail_unless(position >= 0, EBADF);
@@ -97,7 +98,7 @@ void list_folder(Mirror& mirror, Thread& thread, const Call& call) {
     const std::size_t end = bytes.size() + size;
     if (end > static_cast<unsigned>(call.int_arg(2))) break;
     position = next == entries.end() ? kEndOfFolder : next->first.first;
-    const FolderEntry entry = show_entry(mirror, folder, name, real);
+    const FolderEntry entry = show_entry(mirror, shown, folder, name, real);
     append_number(bytes, entry.inode);
     append_number(bytes, position);
     append_number(bytes, static_cast<unsigned short>(size));

@@ -52,13 +52,18 @@ Mirror::Mirror(Host& host)
     : host(host),
       program(host.program),
       shared_memory_(find_file("/dev/shm").status.st_dev),
-      roots_(mount_disk(host)),
+      roots_(host.roots),
       has_layout_(host.has_image() || (host.is_server() && !host.layout().mounts.empty())) {
   if (host.kernel.starts == 1) remove_records_of(host.node);
 }
 
 // The files of /dev/shm stay until a loss of power.
 Mirror::~Mirror() { remove_records_of(host.node, /*kept_device=*/shared_memory_); }
+
+void Mirror::follow_fork(const Renumbering& numbers) {
+  shared_memory_ = numbers.device(shared_memory_);
+  for (auto& [id, held] : held_) numbers.follow(held.file.status);
+}
 
 void Mirror::take(const Note& note) {
   std::visit([this](const auto& one) { on(one); }, file_note::ToSupervisor::decode(note));

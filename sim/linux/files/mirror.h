@@ -26,8 +26,8 @@ namespace plumbline::supervisor {
 // A Mirror lives for one incarnation of a host, and its files come from the simulated disk alone.
 //
 // Order of calls
-//  1. The constructor mounts an empty disk. take() gets the notes that restore its files, before
-//     any command starts (mirror_boot.cc).
+//  1. The host has an empty disk. take() gets the notes that restore its files, before any command
+//     uses them (mirror_boot.cc).
 //  2. For a call that changes a file: copy_up() or track(); the real change; a report_...()
 //     function. A report is a note that needs no answer.
 //  3. For a call that waits for the disk: sync() or ask(). The answer arrives through take() in a
@@ -55,6 +55,8 @@ class Mirror {
     if (file_note::kHasCaller<FileNote> && reports_callers_) report_caller();
     host.notes.push_back(file_note::ToSimulator::encode(note));
   }
+  bool has_requests() const { return !requests_.empty(); }
+  void follow_fork(const Renumbering& numbers);
   // At the end of a step.
   void report_space();
 
@@ -167,7 +169,7 @@ class Mirror {
   void report_changes(std::uint64_t id, std::int64_t from, std::int64_t to);
 
   dev_t shared_memory_;
-  DiskRoots roots_;
+  const DiskRoots& roots_;
   bool has_layout_;
   // By id. An overlay gives a copied file another inode number once nothing refers to it.
   std::map<std::uint64_t, Descriptor> copied_up_;

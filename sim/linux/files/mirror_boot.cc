@@ -1,6 +1,6 @@
 // The part of Mirror that makes the real files equal to the disk, at the start of a host.
 //
-// Invariant: no program of the host has run yet.
+// Invariant: no program of the host has used its disk yet.
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -34,7 +34,7 @@ bool create_real(const std::string& path, const file_note::Restore& note) {
 }  // namespace
 
 void Mirror::on(const file_note::Whiteout& whiteout) {
-  PLUMB_ASSERT(program.threads.empty());
+  PLUMB_ASSERT(program.threads.empty() || host.first_use);
   const std::optional<std::string> path = roots_.real_path_of(whiteout.path);
   // Linux before 6.6 could not create the folder again. Each name in it has its own whiteout.
   if (path &&
@@ -43,7 +43,7 @@ void Mirror::on(const file_note::Whiteout& whiteout) {
 }
 
 void Mirror::on(const file_note::Restore& restore) {
-  PLUMB_ASSERT(program.threads.empty());
+  PLUMB_ASSERT(program.threads.empty() || host.first_use);
   last_id_ = std::max(last_id_, restore.id);
   const std::string path = roots_.real_path_of(restore.path).value_or("");
   if (path.empty()) return;
@@ -79,7 +79,7 @@ void Mirror::on(const file_note::Restore& restore) {
 }
 
 void Mirror::on(const file_note::Link& link) {
-  PLUMB_ASSERT(program.threads.empty());
+  PLUMB_ASSERT(program.threads.empty() || host.first_use);
   const std::string path = roots_.real_path_of(link.path).value_or("");
   if (path.empty() || !restored_.contains(link.id)) return;  // it is the disk of another layout
   clear_name(path);

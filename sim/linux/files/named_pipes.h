@@ -3,6 +3,7 @@
 #include <memory>
 #include <vector>
 
+#include <algorithm>
 #include "sim/linux/files/real_file.h"
 
 namespace plumbline::supervisor {
@@ -15,6 +16,10 @@ class NamedPipes {
  public:
   // `flags` are those of the call.
   void open(Program& program, Thread& thread, const Call& call, const RealFile& pipe, int flags);
+
+  bool has_waiter() const {
+    return !std::ranges::all_of(waiters_, &std::weak_ptr<Waiter>::expired);
+  }
 
  private:
   struct Waiter {

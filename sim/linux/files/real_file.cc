@@ -10,6 +10,7 @@
 #include <map>
 #include <utility>
 
+#include <ranges>
 #include "nodes/base/assert.h"
 #include "sim/linux/machine/disk_mounts.h"
 #include "sim/linux/supervisor/calls.h"
@@ -67,6 +68,14 @@ void remove_records_of(std::int64_t node, dev_t kept_device) {
   std::erase_if(file_records, [&](const auto& one) {
     return one.second.node == node && one.first.first != kept_device;
   });
+}
+
+void renumber_records(const Renumbering& numbers) {
+  std::erase_if(file_records, [&](const auto& one) {
+    return std::ranges::contains(std::views::values(numbers.devices), one.first.first);
+  });
+  change_keys(file_records, std::bind_front(&Renumbering::file, &numbers));
+  for (auto& [key, record] : file_records) record.device = numbers.device(record.device);
 }
 
 off_t position_of(const RealFile& file) { return ::lseek(file.handle.get(), 0, SEEK_CUR); }

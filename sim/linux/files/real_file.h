@@ -62,6 +62,8 @@ FileRecord* find_record(const struct stat& file);
 FileRecord& add_record(RealFile& file);
 void remove_record(const struct stat& file);
 void remove_records_of(std::int64_t node, dev_t kept_device = 0);
+// In a fork. It drops the records that the new mounts have made.
+void renumber_records(const Renumbering& numbers);
 
 off_t position_of(const RealFile& file);
 std::string read_bytes(const Descriptor& file, std::int64_t offset, std::int64_t size_max);

@@ -21,6 +21,7 @@
 #include "sim/linux/files/file_model.h"
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/linux_numbers.h"
+#include "sim/linux/supervisor/machine_probe.h"
 
 namespace plumbline::supervisor {
 namespace {
@@ -39,15 +40,11 @@ struct stat show_file(ShownNumbers& shown, struct stat file) {
   static const FileRecord of_machine;
   const FileRecord& record = found != nullptr ? *found : of_machine;
   const bool is_on_disk = record.number != 0;
-  file.st_dev = show_device(shown, is_on_disk ? record.device : file.st_dev);
-  if (is_on_disk) file.st_ino = record.number;
+  const dev_t device = show_device(shown, is_on_disk ? record.device : file.st_dev);
+  file.st_ino = is_on_disk ? record.number : shown.inode_of(file);
+  file.st_dev = device;
   const bool is_virtual = file.st_dev <= shown.last_virtual_device;
-  const bool is_unnamed =
-      !is_virtual && (S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode) || file.st_nlink == 0);
-  if (file.st_dev == kProcDevice || (is_unnamed && found == nullptr))
-    file.st_ino =
-        shown.inodes.insert({{file.st_dev, file.st_ino}, shown.inodes.size() + 1}).first->second;
-  if (found != nullptr || is_virtual || is_unnamed || !S_ISREG(file.st_mode))
+  if (found != nullptr || is_virtual || file.st_nlink == 0 || !S_ISREG(file.st_mode))
     file.st_mtim = {record.modified / kSecond, record.modified % kSecond};
   file.st_atim = file.st_ctim = file.st_mtim;
   file.st_uid = record.user;
@@ -158,7 +155,31 @@ void show_space(Mirror& mirror, Thread& thread, const Call& call, const PathArgu
 
 }  // namespace
 
-ShownNumbers::ShownNumbers(const Mirror& mirror) {
+ino_t ShownNumbers::inode_of(const struct stat& real) {
+  constexpr ino_t kFirstInMemory = ino_t{1} << 40;
+  const auto number_in = [&](std::map<FileKey, ino_t>& known, ino_t& last) {
+    ino_t& number = known[key_of(real)];
+    if (number == 0) number = ++last;
+    return number;
+  };
+  const dev_t device = show_device(*this, real.st_dev);
+  if (!of_run.contains(real.st_dev)) {
+    const bool is_unnamed = S_ISFIFO(real.st_mode) || S_ISSOCK(real.st_mode) || real.st_nlink == 0;
+    return device == kProcDevice || is_unnamed ? number_in(inodes, last_inode) : real.st_ino;
+  }
+  if (real.st_ino >= Renumbering::kOwnInodeMax) return real.st_ino % Renumbering::kOwnInodeMax;
+  return kFirstInMemory + (device <= last_virtual_device
+                               ? number_in(kernel.inodes, kernel.last_inode)
+                               : number_in(inodes, last_inode));
+}
+
+void ShownNumbers::follow_fork(const Renumbering& numbers) {
+  change_keys(devices, std::bind_front(&Renumbering::device, &numbers));
+  change_keys(of_run, std::bind_front(&Renumbering::device, &numbers));
+  change_keys(inodes, std::bind_front(&Renumbering::file, &numbers));
+}
+
+ShownNumbers::ShownNumbers(const Mirror& mirror) : kernel(mirror.host.kernel) {
   const Host& host = mirror.host;
   for (const char* path : {"/proc", "/sys", "/dev", "/dev/shm", "/run", "/etc/hosts", kHostsFolder})
     show_device(*this, find_file(path).status.st_dev);
@@ -170,6 +191,18 @@ ShownNumbers::ShownNumbers(const Mirror& mirror) {
     const dev_t number =
         show_device(*this, root.device != 0 ? root.device : find_file(path).status.st_dev);
     for (const dev_t part : root.devices_of_parts) devices[part] = number;
+  }
+  for (const auto& [real, number] : devices) {
+    if (number != kProcDevice && number <= last_virtual_device) of_run.insert(real);
+  }
+  for (const auto& [path, root] : mirror.roots().all) {
+    if (root.can_change)
+      of_run.insert(
+          find_file(path.substr(0, std::max<std::size_t>(path.size() - 1, 1))).status.st_dev);
+    of_run.insert_range(root.devices_of_parts);
+  }
+  for (const std::string& folder : temporary_folders()) {
+    if (!host.is_server()) of_run.insert(find_file(folder).status.st_dev);
   }
 }
 

@@ -7,6 +7,7 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "nodes/world/log.h"
+#include "sim/linux/hosts/parked_runtimes.h"
 #include "sim/linux/inputs/secrets.h"
 #include "sim/linux/inputs/variables.h"
 #include "sim/linux/machine/environment.h"
@@ -15,6 +16,9 @@
 
 namespace plumbline::hosts {
 namespace {
+
+// Of one name on one host. Each keeps its memory until the campaign ends.
+constexpr std::uint64_t kParkedStartsMax = 8;
 
 std::vector<std::string> environment_of(const Options& options, const Launch& launch) {
   if (!launch.inherits_environment) return launch.environment;
@@ -50,17 +54,26 @@ class Commands::Command : public Process {
   bool has_read_all() const override { return unread_ == 0; }
   void close_input() override { send_note(process_note::CloseInput{id_}); }
 
-  void start(std::uint64_t salt) {
+  // `number` counts the earlier launches of its name.
+  void start(std::uint64_t salt, std::uint64_t number) {
     const Options& options = owner_->link_.options;
-    send_note(process_note::Launch{
-        .command = id_,
-        .salt = salt,
-        .words = launch_->command,
-        .environment =
-            inputs::overridden(environment_of(options, *launch_), supervisor::sdk_variables()),
-        .folder = launch_->folder.empty() ? options.folder : launch_->folder,
-        .logs_stdout = !launch_->on_output,
-        .user = launch_->user});
+    process_note::Launch note{.command = id_,
+                              .salt = salt,
+                              .words = launch_->command,
+                              .environment = inputs::overridden(environment_of(options, *launch_),
+                                                                supervisor::sdk_variables()),
+                              .folder = launch_->folder.empty() ? options.folder : launch_->folder,
+                              .logs_stdout = !launch_->on_output,
+                              .user = launch_->user,
+                              .role = launch_->role};
+    if (launch_->is_from_parked_runtime && number < kParkedStartsMax) {
+      const Link& link = owner_->link_;
+      const std::int64_t wall_at_start = link.world.clock.wall().ns - link.simulation.now().ns;
+      process_note::Launch start = note;
+      start.salt = combine(hash_name(launch_->name), number) % INT32_MAX;
+      note.parked = find_parked_runtime(link.open, wall_at_start, std::move(start));
+    }
+    send_note(note);
     if (!launch_->on_output) close_input();
   }
 
@@ -107,9 +120,10 @@ Commands::~Commands() {
 std::unique_ptr<Process> Commands::launch(Launch launch) {
   PLUMB_ASSERT(!launch.command.empty());
   output_hashes_.try_emplace(launch.name);
-  const Key key = Key("host.launch").with(hash_name(launch.name)).with(launches_[launch.name]++);
+  const std::uint64_t number = launches_[launch.name]++;
+  const Key key = Key("host.launch").with(hash_name(launch.name)).with(number);
   auto command = std::make_unique<Command>(*this, std::move(launch));
-  command->start(link_.world.random.below(key, INT32_MAX));
+  command->start(link_.world.random.below(key, INT32_MAX), number);
   return command;
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <variant>
 
+#include <set>
 #include "nodes/base/hash.h"
 #include "nodes/base/marks.h"
 #include "nodes/base/percent.h"
@@ -18,6 +19,7 @@
 #include "sim/disk/file_system.h"
 #include "sim/linux/debug/frames/frames.h"
 #include "sim/linux/hosts/file_contents.h"
+#include "sim/linux/protocol/process_notes.h"
 #include "sim/trace/trace_details.h"
 
 namespace plumbline::hosts {
@@ -41,9 +43,10 @@ class FilePart final : public Part {
     const Options& options = link.options;
     const NodeId self = link.world.self;
     if (options.before_file_call) disk_.observe(std::bind_front(&FilePart::announce, this));
-    file_note::Mount mount{combine(link.simulation.random().seed(), self.value),
-                           options.has_unread_damage && options.has_unread_damage(self),
-                           options.before_file_call != nullptr};
+    file_note::Mount mount{
+        combine(options.first_seed.value_or(link.simulation.random().seed()), self.value),
+        options.has_unread_damage && options.has_unread_damage(self),
+        options.before_file_call != nullptr};
     mount.reports_callers = options.names_callers;
     if (const auto failure =
             options.planned_failure ? options.planned_failure(self) : std::nullopt) {
@@ -53,6 +56,16 @@ class FilePart final : public Part {
     }
     send(mount);
     for (const char* folder : {"data", "tmp"}) adopt_directories(folder);
+    if (link.is_disk_late) {
+      link.send(supervisor::process_note::ToSupervisor::encode(
+          supervisor::process_note::HoldAtFirstUse{changed_folders()}));
+    } else {
+      before_first_use();
+    }
+  }
+
+  void before_first_use() override {
+    if (!link_.is_server()) return;
     for (const std::string& name : sim::names_in(disk_.state().names(), kWhiteouts)) {
       const std::string path = decode_percent_leniently(name);
       send(file_note::Whiteout{path, disk_.state().is_directory(path)});
@@ -104,6 +117,29 @@ class FilePart final : public Part {
   template <class FileNote>
   void send(const FileNote& note) {
     link_.send(file_note::ToSupervisor::encode(note));
+  }
+
+  // Outside of these, the host's files are those of the machine, whatever the disk has.
+  std::vector<std::string> changed_folders() const {
+    constexpr std::string_view kChanges = "changes";
+    std::set<std::string> folders = {supervisor::folder_of_host(link_.world.self.value)};
+    const auto add = [&](std::string_view path) {
+      if (!path.starts_with(kChanges)) return;
+      const std::string real(path.substr(kChanges.size()));
+      const bool leads_to_start = (link_.options.folder + "/").starts_with(real + "/");
+      folders.emplace(leads_to_start ? real : sim::DiskState::parent_of(real));
+    };
+    for (const std::string& name : sim::names_in(disk_.state().names(), kWhiteouts))
+      add(decode_percent_leniently(name));
+    for (const auto& [path, name] : disk_.state().names()) {
+      if (name.file || (name.attributes && name.attributes->mode != 0)) add(path);
+    }
+    std::vector<std::string> outermost;
+    for (const std::string& folder : folders) {
+      if (outermost.empty() || !folder.starts_with(outermost.back() + "/"))
+        outermost.push_back(folder);
+    }
+    return outermost;
   }
 
   // The directories of the machine or of an image come to the disk when a change needs them.

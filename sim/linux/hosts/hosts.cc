@@ -13,6 +13,7 @@
 #include "sim/linux/hosts/socket_part.h"
 #include "sim/linux/hosts/supervisor_process.h"
 #include "sim/linux/inputs/secrets.h"
+#include "sim/linux/protocol/file_notes.h"
 #include "sim/linux/protocol/masked_stacks.h"
 #include "sim/linux/protocol/socket_notes.h"
 #include "sim/operating_system.h"
@@ -33,25 +34,37 @@ constexpr trace::Kind kCalls{"host.calls", "its system calls so far have the has
 constexpr Duration kTraceCallsEvery = milliseconds(100);
 constexpr Duration kStepGapMin = microseconds(1);
 constexpr Duration kStepGapMax = seconds(1'000'000);  // after the end of any run
+// A command may wait for its input in a way that the supervisor does not count as a use.
+constexpr Duration kFirstUseWithin = seconds(1);
 constexpr std::int64_t kServersMax = 253;
 
 struct Run : Hosts, std::enable_shared_from_this<Run> {
   Run(sim::Simulation& its_simulation, Options its_options)
       : simulation(its_simulation), options(std::move(its_options)) {}
 
-  std::unique_ptr<Host> boot(World& world) override;
-  std::string root_of(NodeId server) const override;
+  std::unique_ptr<Host> boot(World& world, std::function<void()> at_first_use) override;
+  std::string root_of(NodeId server) override {
+    supervisor.stop_parking();
+    return supervisor.root_of(server.value);
+  }
+  std::string recall(std::string_view subject, const Read& read) override {
+    return supervisor.recall(
+        subject, [&] { return read([&](NodeId node) { return supervisor.root_of(node.value); }); });
+  }
+  void park() override { supervisor.park(); }
+  void reseed() override;
   std::map<std::string, std::uint64_t> inputs() override { return hash_inputs(machine_files); }
   std::map<std::string, std::uint64_t> outputs() const override { return output_hashes; }
   frames::Stacks take_stacks(NodeId host) override;
 
   sim::Simulation& simulation;
   Options options;
-  SupervisorProcess supervisor;
+  const Note open = ToSupervisor::encode(process_note::Open{
+      options.servers, options.view, options.host_folders, options.cores, options.layouts});
+  SupervisorProcess supervisor{options.shares_past ? SupervisorProcess::Sharing::kWorld
+                                                   : SupervisorProcess::Sharing::kNothing};
   bool has_stopped = false;
   std::map<NodeId, Host*> running;
-  std::string shared_root;
-  std::map<NodeId, std::string> roots;
   std::set<std::string> machine_files;
   std::map<std::string, std::uint64_t> output_hashes;
   std::map<NodeId, frames::Stacks> stacks_of_hang;
@@ -66,11 +79,17 @@ struct Run : Hosts, std::enable_shared_from_this<Run> {
 //  2. The first step begins with Start. The destructor sends ShutDown only if that step was made.
 class SteppedHost : public Host {
  public:
-  SteppedHost(std::shared_ptr<Run> run, World& world)
+  SteppedHost(std::shared_ptr<Run> run, World& world, std::function<void()> at_first_use)
       : run_(std::move(run)),
         world_(world),
-        link_{world, run_->simulation, run_->options, run_->running,
-              [this](Note note) { send(std::move(note)); }} {
+        at_first_use_(std::move(at_first_use)),
+        link_{world,
+              run_->simulation,
+              run_->options,
+              run_->open,
+              run_->running,
+              [this](Note note) { send(std::move(note)); },
+              at_first_use_ != nullptr} {
     PLUMB_ASSERT(!run_->running.contains(world.self), "a host boots while it is up");
     run_->running[world.self] = this;
     const std::uint64_t seed = world.random.below(Key("host.seed"), std::uint64_t{1} << 53);
@@ -79,6 +98,8 @@ class SteppedHost : public Host {
         [this] { send(ToSupervisor::encode(process_note::Resumed{})); });
     parts_[Note::Topic::kSockets] = make_socket_part(link_);
     parts_[Note::Topic::kFiles] = make_file_part(link_);
+    if (at_first_use_)
+      world.tasks.call_at(world.clock.now() + kFirstUseWithin, [this] { release(); });
   }
 
   ~SteppedHost() override {
@@ -112,7 +133,19 @@ class SteppedHost : public Host {
     return *stacks_;
   }
 
+  void reseed() {
+    send(ToSupervisor::encode(
+        process_note::Reseed{world_.random.below(Key("host.reseed"), std::uint64_t{1} << 53)}));
+  }
+
  private:
+  void release() {
+    if (!at_first_use_) return;
+    for (const auto& [topic, part] : parts_) part->before_first_use();
+    std::exchange(at_first_use_, {})();
+    send(ToSupervisor::encode(process_note::Release{}));
+  }
+
   void send(Note note) {
     if (unsent_.empty()) step_at(world_.clock.now());
     unsent_.push_back(std::move(note));
@@ -165,7 +198,18 @@ class SteppedHost : public Host {
     next_trace_ = {};
     commands_.take(ended);
   }
-  void on(const process_note::Root& root) { run_->roots[world_.self] = root.path; }
+  // A host that starts later in a run has a past of its own.
+  void on(const process_note::Held&) {
+    if (run_->simulation.incarnation(world_.self).value == 1) run_->park();
+    release();
+  }
+  template <class Answer>
+    requires supervisor::file_note::kIsAnyOf<Answer, process_note::Root, process_note::CpuTimes,
+                                             process_note::Ready, process_note::Parked,
+                                             process_note::Refusal>
+  void on(const Answer&) {
+    PLUMB_ASSERT(false, "a step has the answer to another request");
+  }
   void on(const process_note::MachineFile& file) {
     run_->machine_files.insert(run_->options.view.real_path(file.path));
   }
@@ -207,21 +251,18 @@ class SteppedHost : public Host {
   bool has_started_ = false;
   std::optional<frames::Stacks> stacks_;  // once they were taken
   Instant next_trace_;
+  std::function<void()> at_first_use_;  // until then
   Link link_;
   Commands commands_{link_, run_->output_hashes};
   std::map<Note::Topic, std::unique_ptr<Part>> parts_;
 };
 
-std::unique_ptr<Host> Run::boot(World& world) {
-  return std::make_unique<SteppedHost>(shared_from_this(), world);
+std::unique_ptr<Host> Run::boot(World& world, std::function<void()> at_first_use) {
+  return std::make_unique<SteppedHost>(shared_from_this(), world, std::move(at_first_use));
 }
 
-// Before its first step, a host with an image has no files.
-std::string Run::root_of(NodeId server) const {
-  if (roots.contains(server)) return roots.at(server);
-  const std::size_t index = server.value - 1;
-  const bool has_image = index < options.layouts.size() && !options.layouts[index].image.empty();
-  return has_image ? "/dev/null" : shared_root;
+void Run::reseed() {
+  for (const auto& [node, host] : running) static_cast<SteppedHost*>(host)->reseed();
 }
 
 frames::Stacks Run::take_stacks(NodeId host) {
@@ -246,13 +287,10 @@ Result<std::shared_ptr<Hosts>> Hosts::open(sim::Simulation& simulation, Options 
       while (mount.target.size() > 1 && mount.target.ends_with('/')) mount.target.pop_back();
     }
   }
-  const Note request = ToSupervisor::encode(process_note::Open{
-      options.servers, options.view, options.host_folders, options.cores, options.layouts});
   const auto run = std::make_shared<Run>(simulation, std::move(options));
-  const Note answer = run->supervisor.exchange({request}).front();
+  const Note answer = run->supervisor.exchange({run->open}).front();
   if (ToSimulator::holds<Stopped>(answer))
     return Error{Errc::kUnsupported, ToSimulator::decode_as<Stopped>(answer).text};
-  run->shared_root = ToSimulator::decode_as<process_note::Root>(answer).path;
   return std::shared_ptr<Hosts>(run);
 }
 

@@ -16,6 +16,7 @@
 #include "sim/linux/inputs/secrets.h"
 #include "sim/linux/protocol/core_notes.h"
 #include "sim/linux/protocol/host_layout.h"
+#include "sim/linux/protocol/role.h"
 #include "sim/world.h"
 
 // Simulated nodes on which unchanged programs of Linux run.
@@ -39,6 +40,10 @@ struct Launch {
   std::string folder = {};  // in place of Options::folder
   std::string user = {};    // USER[:GROUP], as numbers or as names of the host; empty: root
   bool inherits_environment = true;  // otherwise it has only `environment`
+  supervisor::Role role = supervisor::Role::kServer;
+  // Its runtime has started before the run, in the same way in each seed, and the command goes on
+  // from there. The first launches of a name on a host differ in their ids and random numbers.
+  bool is_from_parked_runtime = false;
 };
 
 // A command with all that it starts, which ends with this object or with its host. Any code may
@@ -99,7 +104,13 @@ struct Options {
   // They are in use from now on. All that the hosts report is masked, except for the output of
   // commands, records and paths, whose readers need the real bytes first.
   inputs::Secrets secrets = {};
+  // Other runs may begin as this one does, so it uses and makes snapshots.
+  bool shares_past = false;
+  // In place of the simulation's seed, for what no later seed can change.
+  std::optional<std::uint64_t> first_seed = {};
 };
+
+using RootOf = std::function<std::string(NodeId)>;
 
 // All hosts of one run, with the supervisor that runs their programs. A Host keeps it alive.
 //
@@ -121,9 +132,21 @@ class Hosts {
   virtual ~Hosts() = default;
 
   // For the NodeFactory. The host's files are first made equal to its simulated disk.
-  virtual std::unique_ptr<Host> boot(World& world) = 0;
+  // With `at_first_use`, that happens only when a command first uses them or its input. The
+  // function is called then, and may send that input. Up to there, runs with different disks share
+  // a snapshot.
+  virtual std::unique_ptr<Host> boot(World& world, std::function<void()> at_first_use = {}) = 0;
   // The prefix under which this process finds the files as a server sees them. Only for reading.
-  virtual std::string root_of(NodeId server) const = 0;
+  // It takes no snapshot afterwards, so these stay the same files.
+  virtual std::string root_of(NodeId server) = 0;
+  // What `read` returns for that prefix, which is a function of `subject` and of the files. A run
+  // that follows a snapshot gets the recorded result.
+  using Read = std::function<std::string(const RootOf&)>;
+  virtual std::string recall(std::string_view subject, const Read& read) = 0;
+  // Other runs probably come this way, so it parks the world. That changes nothing in the run.
+  virtual void park() = 0;
+  // The threads of the hosts that are up follow the simulation's present seed from now on.
+  virtual void reseed() = 0;
   // A hash for each path of the machine that a program has used. The paths are this process's.
   virtual std::map<std::string, std::uint64_t> inputs() = 0;
   // A hash of all that the commands have printed, for each Launch::name.

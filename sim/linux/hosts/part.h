@@ -19,10 +19,12 @@ struct Link {
   World& world;
   sim::Simulation& simulation;
   const Options& options;
+  const Note& open;  // the first request of the run
   const std::map<NodeId, Host*>& running;
   // Queues a note for a step in a later event of the same instant. What a Part sends from its
   // constructor arrives before any command starts.
   std::function<void(Note)> send;
+  bool is_disk_late = false;  // see Hosts::boot()
 };
 
 // The simulator's half of one topic, for one incarnation of a host.
@@ -31,6 +33,8 @@ class Part {
   virtual ~Part() = default;
   // What it sends from here is part of that step.
   virtual void before_step() {}
+  // With a late disk: a command is about to use it.
+  virtual void before_first_use() {}
   // The host has sent bytes to the network.
   virtual void after_send() {}
   // In an event of the host, in the order of the notes of all topics. It must not suspend.

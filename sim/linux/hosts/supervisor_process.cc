@@ -1,83 +1,268 @@
 #include "sim/linux/hosts/supervisor_process.h"
 
-#include <sys/prctl.h>
-#include <sys/resource.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
-#include <unistd.h>
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
 
-#include <cerrno>
 #include <csignal>
-#include <string>
-
+#include <cstdio>
+#include <ranges>
 #include "nodes/base/assert.h"
-#include "sim/linux/descriptors/close_from.h"
-#include "sim/linux/protocol/process_notes.h"
-#include "sim/linux/supervisor/supervisor.h"
+#include "nodes/base/hash.h"
+#include "nodes/base/parse_number.h"
 #include "sim/simulated_code.h"
+#include "sim/vitals.h"
 
 namespace plumbline::hosts {
 namespace {
 
-void become_supervisor(int socket) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  ::setsid();
-  ::dup2(::dup(socket), STDIN_FILENO);
-  descriptors::close_from(3);
-  rlimit memory{};  // a seed limits its own
-  ::getrlimit(RLIMIT_AS, &memory);
-  memory.rlim_cur = memory.rlim_max;
-  ::setrlimit(RLIMIT_AS, &memory);
-  ::execl("/proc/self/exe", "plumbline", supervisor::kSuperviseHostsCommand.data(), nullptr);
-  ::raise(SIGKILL);  // the seed's handlers of an exit must not run
+namespace process_note = supervisor::process_note;
+using process_note::ToSimulator;
+using process_note::ToSupervisor;
+using supervisor::Stopped;
+using Clock = std::chrono::steady_clock;
+
+constexpr std::size_t kPastBytesMax = 256 << 20;
+// One exchange in so many shows whether another run has come the same way.
+constexpr std::uint64_t kMeetEvery = 16;
+// Between two snapshots lies at least this much work, and so many times the cost of one.
+constexpr std::chrono::milliseconds kWorkMin(100);
+constexpr int kWorkPerCost = 6;
+
+std::optional<std::uint64_t> forks_of_shell() {
+  const char* const text = std::getenv("PLUMBLINE_FORKS");
+  return text == nullptr ? std::nullopt : parse_number<std::uint64_t>(text);
 }
 
-supervisor::Stopped explain_end(pid_t child) {
-  siginfo_t end{};
-  if (child > 0) TEMP_FAILURE_RETRY(::waitid(P_PID, child, &end, WEXITED | WNOWAIT));
-  if (end.si_pid == 0) return {"cannot-start", "cannot start the supervisor; use fewer --jobs"};
-  if (end.si_code == CLD_KILLED && (end.si_status == SIGKILL || end.si_status == SIGTERM))
-    return supervisor::killed_from_outside(end.si_status);
-  const std::string cause = end.si_code == CLD_EXITED ? "status " : "signal ";
-  return {"cannot-trace", "the supervisor ended with " + cause + std::to_string(end.si_status) +
-                              "; report this as a bug of Plumbline"};
+void count_cpu_times(const process_note::CpuTimes& times) {
+  const auto of = [&](supervisor::Role role) {
+    return times.of_roles_ns.at(std::to_underlying(role)) / 1'000;
+  };
+  using enum supervisor::Role;
+  sim::hosted_times() += {of(kServer), of(kClient), of(kProbe), times.of_supervisor_ns / 1'000};
 }
 
 bool ends_answer(const Note& note) {
-  using supervisor::process_note::ToSimulator;
-  return ToSimulator::holds<supervisor::process_note::Done>(note) ||
-         ToSimulator::holds<supervisor::process_note::AllStacks>(note) ||
-         ToSimulator::holds<supervisor::Stopped>(note);
+  return ToSimulator::holds<process_note::Done>(note) ||
+         ToSimulator::holds<process_note::AllStacks>(note) || ToSimulator::holds<Stopped>(note);
 }
 
 }  // namespace
 
-SupervisorProcess::SupervisorProcess() {
+SupervisorProcess::SupervisorProcess(Sharing sharing) {
   const sim::OutsideScope outside;
-  int ends[2] = {};
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return;
-  id_ = ::fork();
-  if (id_ == 0) become_supervisor(ends[1]);
-  ::close(ends[1]);
-  socket_ = ends[0];
+  snapshots_ = &Snapshots::shared();
+  fork_every_ = forks_of_shell();
+  keeps_past_ =
+      sharing == Sharing::kCommand || (fork_every_ ? *fork_every_ > 0 : sharing == Sharing::kWorld);
+  parks_by_itself_ = sharing != Sharing::kCommand;
+  if (!keeps_past_) return;
+  for (const Snapshots::Id first : snapshots_->after(0))
+    readers_.push_back(snapshots_->read(first));
 }
 
 SupervisorProcess::~SupervisorProcess() {
   const sim::OutsideScope outside;
-  // The supervisor now ends and reaps its programs, whose CPU time then counts for the seed.
-  ::shutdown(socket_, SHUT_RDWR);
-  ::close(socket_);
-  if (id_ > 0) TEMP_FAILURE_RETRY(::waitpid(id_, nullptr, 0));
+  if (fork_every_) {
+    for (const auto& [obstacle, count] : attempts_)
+      std::fprintf(stderr, "PLUMBLINE_FORKS: %d %s%s\n", count,
+                   obstacle.empty() ? "forks" : "times no fork: ", obstacle.c_str());
+  }
+  if (connection_.get() < 0) return;
+  const Note last = ask_aside(ToSupervisor::encode(process_note::Close{}));
+  if (ToSimulator::holds<process_note::CpuTimes>(last))
+    count_cpu_times(ToSimulator::decode_as<process_note::CpuTimes>(last));
 }
 
-std::vector<Note> SupervisorProcess::exchange(const std::vector<Note>& notes) const {
-  const sim::OutsideScope outside;
-  supervisor::send_notes(socket_, notes);
-  std::vector<Note> answer = supervisor::receive_notes(socket_);
-  core_.follow(id_);
-  if (answer.empty()) return {supervisor::process_note::ToSimulator::encode(explain_end(id_))};
-  PLUMB_ASSERT(ends_answer(answer.back()), "the supervisor's answer is incomplete");
+std::optional<std::string_view> SupervisorProcess::follow_snapshots(std::uint64_t key) {
+  std::optional<std::string_view> answer;
+  bool has_arrived = false;
+  std::erase_if(readers_, [&](Snapshots::Reader& reader) {
+    const std::optional<std::string_view> recorded = reader.take(key);
+    if (!recorded) return true;
+    answer = recorded;
+    if (!reader.rest.empty()) return false;
+    passed_.push_back({reader.snapshot, past_.size() + 1});
+    return has_arrived = true;
+  });
+  for (const Snapshots::Id next :
+       has_arrived ? snapshots_->after(key) : std::vector<Snapshots::Id>())
+    readers_.push_back(snapshots_->read(next));
   return answer;
+}
+
+void SupervisorProcess::record(Exchange exchange) {
+  key_ = exchange.key;
+  past_bytes_ += exchange.request.size() + exchange.answer.size() + sizeof exchange;
+  if (connection_.get() >= 0 && (!keeps_past_ || past_bytes_ > kPastBytesMax)) {
+    keeps_past_ = false;
+    past_ = {};
+    return;
+  }
+  past_.push_back(std::move(exchange));
+}
+
+std::string SupervisorProcess::ask(std::string_view frame) {
+  if (!failure_) {
+    const Clock::time_point began = Clock::now();
+    supervisor::send_frame(connection_.get(), frame);
+    std::string answer = supervisor::receive_frame(connection_.get());
+    worked_ += Clock::now() - began;
+    core_.follow(id_);
+    if (!answer.empty()) return answer;
+    failure_ = supervisor::killed_from_outside(SIGKILL);
+  }
+  return supervisor::encode_frame({ToSimulator::encode(*failure_)});
+}
+
+// For a request that changes nothing in the run.
+Note SupervisorProcess::ask_aside(const Note& request) {
+  connect();
+  return supervisor::decode_frame(ask(supervisor::encode_frame({request}))).back();
+}
+
+bool SupervisorProcess::begin_with(Descriptor connection, std::size_t exchanges) {
+  const std::vector<Note> first =
+      connection.get() < 0 ? std::vector<Note>() : supervisor::receive_notes(connection.get());
+  if (first.empty()) return false;
+  if (ToSimulator::holds<Stopped>(first.back())) {
+    const auto stopped = ToSimulator::decode_as<Stopped>(first.back());
+    if (exchanges == 0) failure_ = stopped;
+    ++attempts_["in its fork, " + stopped.text];
+    return exchanges == 0;
+  }
+  id_ = ToSimulator::decode_as<process_note::Ready>(first.back()).supervisor;
+  connection_ = std::move(connection);
+  worked_ = {};
+  for (const Exchange& one : std::span(past_).subspan(exchanges)) {
+    if (one.request.empty()) continue;
+    const Note last = supervisor::decode_frame(ask(one.request)).back();
+    if (last.bytes == supervisor::decode_frame(one.answer).back().bytes) continue;
+    failure_ = ToSimulator::holds<Stopped>(last)
+                   ? ToSimulator::decode_as<Stopped>(last)
+                   : Stopped{"cannot-trace",
+                             "the programs did not repeat the steps that this run shares with "
+                             "another one; look for a file that has changed, or for an "
+                             "instruction such as rdrand; or set PLUMBLINE_FORKS=0"};
+    break;
+  }
+  return true;
+}
+
+void SupervisorProcess::connect() {
+  if (connection_.get() >= 0 || failure_) return;
+  readers_.clear();
+  const Clock::time_point began = Clock::now();
+  const auto begin = [&] {
+    for (const Passed& passed : std::views::reverse(passed_)) {
+      if (begin_with(snapshots_->fork(passed.snapshot), passed.exchanges)) return true;
+      snapshots_->end(passed.snapshot);
+    }
+    if (begin_with(snapshots_->start_run(), 0)) return true;
+    snapshots_ = &Snapshots::shared(/*anew=*/true);
+    passed_.clear();
+    return begin_with(snapshots_->start_run(), 0);
+  };
+  if (!begin()) failure_ = Stopped{"cannot-start", "cannot start the supervisor; use fewer --jobs"};
+  park_cost_ += Clock::now() - began - worked_;
+}
+
+bool SupervisorProcess::is_worth_parking(bool has_parted) const {
+  if (!keeps_past_ || !parks_by_itself_) return false;
+  if (fork_every_) return key_ % *fork_every_ == 0;
+  const bool is_shared = has_parted || (key_ % kMeetEvery == 0 && snapshots_->meet(key_));
+  return is_shared && worked_ > std::max<Time>(kWorkMin, kWorkPerCost * park_cost_);
+}
+
+std::vector<Note> SupervisorProcess::exchange(const std::vector<Note>& notes) {
+  const sim::OutsideScope outside;
+  Exchange next{.request = supervisor::encode_frame(notes)};
+  if (keeps_past_ || !readers_.empty()) next.key = hash_bytes(next.request, key_);
+  if (const std::optional<std::string_view> recorded = follow_snapshots(next.key)) {
+    next.answer = *recorded;
+  } else {
+    const bool has_parted = connection_.get() < 0;
+    connect();
+    if (is_worth_parking(has_parted)) park();
+    connect();
+    next.answer = ask(next.request);
+  }
+  std::vector<Note> answer = supervisor::decode_frame(next.answer);
+  PLUMB_ASSERT(ends_answer(answer.back()), "the supervisor's answer is incomplete");
+  if (ToSimulator::holds<Stopped>(answer.back())) stop_parking();
+  record(std::move(next));
+  return answer;
+}
+
+std::string SupervisorProcess::root_of(std::int64_t node) {
+  const sim::OutsideScope outside;
+  const Note answer = ask_aside(ToSupervisor::encode(process_note::AskRoot{node}));
+  return ToSimulator::holds<process_note::Root>(answer)
+             ? ToSimulator::decode_as<process_note::Root>(answer).path
+             : "/dev/null";
+}
+
+std::string SupervisorProcess::recall(std::string_view subject,
+                                      const std::function<std::string()>& read) {
+  const sim::OutsideScope outside;
+  const std::uint64_t key = hash_bytes(subject, key_);
+  const std::optional<std::string_view> recorded = follow_snapshots(key);
+  if (!recorded) connect();
+  const std::string answer = recorded ? std::string(*recorded) : read();
+  record({key, "", answer});
+  return answer;
+}
+
+std::optional<Snapshots::Id> SupervisorProcess::publish(const supervisor::KeeperAddress& keeper,
+                                                        bool is_world) {
+  const std::size_t known = passed_.empty() ? 0 : passed_.back().exchanges;
+  return snapshots_->add(known == 0 ? 0 : past_[known - 1].key, std::span(past_).subspan(known),
+                         keeper, is_world);
+}
+
+void SupervisorProcess::park() {
+  const sim::OutsideScope outside;
+  const bool is_at_snapshot = !passed_.empty() && passed_.back().exchanges == past_.size();
+  const bool may_reach_one = connection_.get() < 0 && !readers_.empty();
+  if (is_at_snapshot || may_reach_one || !keeps_past_ || past_.empty() || !snapshots_->has_room())
+    return;
+  const Clock::time_point began = Clock::now();
+  const Note answer = ask_aside(ToSupervisor::encode(process_note::Park{/*is_of_command=*/false}));
+  park_cost_ = Clock::now() - began;
+  worked_ = {};
+  if (ToSimulator::holds<process_note::Refusal>(answer)) {
+    ++attempts_[ToSimulator::decode_as<process_note::Refusal>(answer).obstacle];
+    return;
+  }
+  // From here on, the run needs a new supervisor, whatever has become of this one.
+  connection_ = Descriptor();
+  failure_.reset();
+  core_.leave();
+  const auto parked = ToSimulator::holds<process_note::Parked>(answer)
+                          ? ToSimulator::decode_as<process_note::Parked>(answer)
+                          : process_note::Parked{.obstacle = "the supervisor has ended"};
+  ++attempts_[parked.obstacle];
+  count_cpu_times(parked.times);
+  if (parked.keeper.process == 0) return;
+  if (const std::optional<Snapshots::Id> added = publish(parked.keeper, /*is_world=*/true))
+    passed_.push_back({*added, past_.size()});
+}
+
+supervisor::KeeperAddress SupervisorProcess::park_command(bool is_fit) {
+  const sim::OutsideScope outside;
+  if (!passed_.empty()) return snapshots_->keeper_of(passed_.back().snapshot);
+  supervisor::KeeperAddress keeper;
+  if (is_fit) {
+    const Note answer = ask_aside(ToSupervisor::encode(process_note::Park{/*is_of_command=*/true}));
+    if (ToSimulator::holds<process_note::Parked>(answer)) {
+      const auto parked = ToSimulator::decode_as<process_note::Parked>(answer);
+      count_cpu_times(parked.times);
+      keeper = parked.keeper;
+      connection_ = Descriptor();
+    }
+  }
+  if (keeps_past_) publish(keeper, /*is_world=*/false);
+  return keeper;
 }
 
 }  // namespace plumbline::hosts

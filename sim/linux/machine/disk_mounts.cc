@@ -16,6 +16,7 @@
 #include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/inputs/mounts.h"
 #include "sim/linux/machine/layout_mounts.h"
+#include "sim/linux/machine/namespaces.h"
 #include "sim/linux/machine/split_overlay.h"
 #include "sim/linux/supervisor/machine_probe.h"
 
@@ -78,7 +79,7 @@ DiskRoots mount_disk(const Host& host) {
   std::map<std::string, Descriptor> own_folders = open_own_folders(host);
   LayoutMounts layout(host);
   for (auto& [folder, real] : own_folders) {
-    const std::string layers = fmt::format("{}layers/{}", disk, roots.all.size());
+    const std::string layers = fmt::format("{}{}/{}", disk, kLayersOfHost, roots.all.size());
     DiskRoot& root = roots.all[folder + "/"] = {DiskRoot::Kind::kOverlay, std::move(real)};
     mount_machine_folder(folder, root, layers);
   }
@@ -86,14 +87,16 @@ DiskRoots mount_disk(const Host& host) {
   return roots;
 }
 
-// With `xino`, a folder keeps its real inode number after it has left the kernel's cache.
-bool mount_overlay(const std::string& folder, const DiskRoot& root, const std::string& layers) {
+// With `xino`, all files have one device, and a folder keeps its real inode number after it has
+// left the kernel's cache.
+bool mount_overlay(const std::string& folder, DiskRoot& root, const std::string& layers) {
   for (const char* layer : {"/upper", "/work", "/empty"}) fs::create_directories(layers + layer);
   if (!root.is_of_layout) fs::permissions(layers + "/upper", fs::status(folder).permissions());
   const std::string options =
-      fmt::format("lowerdir={0},upperdir={1}/upper,workdir={1}/work,userxattr{2}",
-                  root.lower.get() >= 0 ? root.lower.path() : layers + "/empty", layers,
-                  root.is_of_layout ? ",xino=on" : "");
+      fmt::format("lowerdir={0},upperdir={1}/upper,workdir={1}/work,userxattr,xino=on",
+                  root.lower.get() >= 0 ? root.lower.path() : layers + "/empty", layers);
+  root.can_change = true;
+  root.upper = open_path(layers + "/upper");
   return ::mount("own", folder.c_str(), "overlay", 0, options.c_str()) == 0;
 }
 

@@ -13,7 +13,7 @@ namespace plumbline::supervisor {
 DiskRoots mount_disk(const Host& host);
 // Shows the lower folder of `root` at `folder`, with the changes below `layers`. One that is not
 // open counts as empty. Returns false, with errno, if Linux refuses.
-bool mount_overlay(const std::string& folder, const DiskRoot& root, const std::string& layers);
+bool mount_overlay(const std::string& folder, DiskRoot& root, const std::string& layers);
 // Throws Stopped with errno unless `is_done`.
 void require_of_machine(bool is_done, const std::string& action);
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sim/linux/supervisor/calls.h"
+#include "sim/linux/supervisor/host.h"
 
 namespace plumbline::supervisor {
 namespace {
@@ -22,8 +23,12 @@ void control_memory(const Program& program, Thread& thread, const Call& call) {
   auto status = thread.load<shmid_ds>(call.args[2]);
   show_owner(thread, status.shm_perm);
   status.shm_atime = status.shm_dtime = status.shm_ctime = 1;
-  status.shm_cpid = program.id_of(status.shm_cpid);
-  status.shm_lpid = program.id_of(status.shm_lpid);
+  const auto& copied = program.host->kernel.copied_segments;
+  const int id = command == IPC_STAT ? call.int_arg(0) : static_cast<int>(thread.registers().rax);
+  const SegmentUsers before_fork = copied.contains(id) ? copied.at(id) : SegmentUsers();
+  const ThreadId maker = program.id_of(status.shm_cpid), last = program.id_of(status.shm_lpid);
+  status.shm_cpid = maker != 0 ? maker : before_fork.maker;
+  status.shm_lpid = last != 0 ? last : before_fork.last;
   thread.store(call.args[2], status);
 }
 
@@ -61,11 +66,14 @@ void change_semaphores(Program& program, Thread& thread, const Call& call, Word 
 }  // namespace
 
 bool handle_ipc_call(Program& program, Thread& thread, const Call& call) {
+  KernelState& kernel = program.host->kernel;
   switch (call.number) {
     case SYS_shmget:
+      kernel.last_segment = std::max(kernel.last_segment, static_cast<int>(thread.attempt(call)));
+      break;
     case SYS_shmat:
-    case SYS_shmdt:
-    case SYS_semget: break;
+    case SYS_shmdt: break;
+    case SYS_semget: kernel.has_semaphores = true; break;
     case SYS_shmctl: control_memory(program, thread, call); break;
     case SYS_semctl: control_semaphores(program, thread, call); break;
     case SYS_semop: change_semaphores(program, thread, call, 0); break;

@@ -133,7 +133,7 @@ LayoutMounts::LayoutMounts(const Host& host) : host_(host), hosts_folder_(open_p
 
 std::string LayoutMounts::next_layers() {
   const std::string disk = fs::path(folder_of_host(host_.node)).filename();
-  return fmt::format("{}/{}/layers/layout{}", hosts_folder_.path(), disk, ++layers_);
+  return fmt::format("{}/{}/{}/layout{}", hosts_folder_.path(), disk, kLayersOfHost, ++layers_);
 }
 
 void LayoutMounts::enter_image(DiskRoots& roots) {
@@ -224,6 +224,7 @@ void LayoutMounts::mount_one(Opened& one, DiskRoots& roots) {
   if (one.mount.kind == HostMount::Kind::kMemory) {
     root.kind = DiskRoot::Kind::kMemory;
     mount_memory(target);
+    root.can_change = true;
   } else if (one.mount.kind == HostMount::Kind::kShared) {
     root.kind = DiskRoot::Kind::kShared;
     bind_at(prepare_volume(one.mount, roots), target);
@@ -231,7 +232,8 @@ void LayoutMounts::mount_one(Opened& one, DiskRoots& roots) {
     // An overlay needs a folder.
     const std::string copy = next_layers();
     fs::create_directories(fs::path(copy).parent_path());
-    if (!one.mount.is_read_only) fs::copy_file(source, copy);
+    root.can_change = !one.mount.is_read_only;
+    if (root.can_change) fs::copy_file(source, copy);
     bind_at(one.mount.is_read_only ? source : copy, target);
   } else {
     root.lower = std::move(one.source);

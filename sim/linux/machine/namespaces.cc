@@ -136,7 +136,7 @@ void mount_run(std::int64_t servers) {
 // The folder becomes writable and keeps its files, among which may be the script or the server.
 void mount_temporary(const std::string& folder) {
   DiskRoot shared{DiskRoot::Kind::kOverlay, hold(folder.c_str())};
-  mount_machine_folder(folder, shared, kHostsFolder + ("/.changes" + folder));
+  mount_machine_folder(folder, shared, layers_of_shared(folder));
 }
 
 // `su` needs an entry for its user, and only the real root could read the machine's.
@@ -166,17 +166,23 @@ void mount_names(const std::vector<HostLayout>& servers) {
 
 }  // namespace
 
-void leave_machine(const std::vector<HostLayout>& servers) {
-  // This process becomes root of a user namespace, in which the machine's files are read-only.
-  require(inputs::enter_user_namespace(kOfHost, 0, 0) &&
-              change_mounts("/", kReadOnly | kNoDevices, 0, kRecursive),
-          "create a user namespace");
+std::string layers_of_shared(const std::string& folder) {
+  return fmt::format("{}/{}{}", kHostsFolder, kSharedLayers, folder);
+}
+
+void become_root() {
+  require(inputs::enter_user_namespace(kOfHost, 0, 0), "create a user namespace");
   ::umask(022);
   // The supervisor holds copies of the descriptors of all hosts.
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max = std::min<rlim_t>(files.rlim_max, 16'384);
   ::setrlimit(RLIMIT_NOFILE, &files);
+}
+
+void leave_machine(const std::vector<HostLayout>& servers) {
+  require(::unshare(CLONE_NEWNS) == 0 && change_mounts("/", kReadOnly | kNoDevices, 0, kRecursive),
+          "create a user namespace");
   mount_devices();
   mount_kernel_files();
   mount_run(std::ssize(servers));

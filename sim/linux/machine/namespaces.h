@@ -11,12 +11,20 @@
 
 namespace plumbline::supervisor {
 
-// Makes this process root of a user namespace, in which the machine's files are read-only, and
-// mounts what all hosts share. Throws Stopped.
+// Makes this process root of a user namespace, which all supervisors of a campaign share. Throws
+// Stopped.
+void become_root();
+// Enters new mounts, in which the machine's files are read-only, and adds what all hosts of a run
+// share. Throws Stopped.
 void leave_machine(const std::vector<HostLayout>& servers);
 // After that: mounts the view, unless it is there already. Throws Stopped.
 void show_checkout(const inputs::FolderView& view);
 
+// The folders with the layers of overlays: in that of a host, and in kHostsFolder.
+inline constexpr const char* kLayersOfHost = "layers";
+inline constexpr const char* kSharedLayers = ".changes";
+// Of a temporary folder, as the clients see it.
+std::string layers_of_shared(const std::string& folder);
 // The file in kHostsFolder that stands for kNameFiles[index].
 inline std::string name_file_of(std::size_t index) { return ".names" + std::to_string(index); }
 // For one mount, without those in it. Returns false, with errno, if Linux refuses.

@@ -48,11 +48,12 @@ class Skeleton {
   }
 
   bool mount(DiskRoot& root, const std::string& layers) const {
-    if (!mount_overlay(folder_, overlay_of(place_), layers)) return false;
+    if (DiskRoot skeleton = overlay_of(place_); !mount_overlay(folder_, skeleton, layers))
+      return false;
     root.inner_mount = mounts_.front();
     for (int number = 0; const auto& [name, gets_overlay] : parts_) {
       const fs::path target = folder_ / name;
-      const DiskRoot part = overlay_of(root.lower.path() / name);
+      DiskRoot part = overlay_of(root.lower.path() / name);
       if (part.lower.get() < 0) continue;  // it has gone meanwhile
       if (gets_overlay && mount_overlay(target, part, fmt::format("{}/{}", layers, ++number))) {
         root.devices_of_parts.push_back(find_file(target).status.st_dev);
@@ -137,6 +138,9 @@ class Skeleton {
   off_t copied_bytes_ = 0;
 };
 
+// All hosts and all their starts share one skeleton, so they see the same files.
+std::map<std::string, Skeleton> skeletons;
+
 // Null unless `parent` is in a split folder.
 const DiskRoot* split_root_of(const DiskRoots& roots, const RealFile& parent) {
   const DiskRoot* const root = roots.find(parent.path());
@@ -158,8 +162,6 @@ Stopped refuse_for_mount(const DiskRoot& root, const std::string& deed) {
 void mount_machine_folder(const std::string& folder, DiskRoot& root, const std::string& layers) {
   if (mount_overlay(folder, root, layers)) return;
   const int refusal = errno;
-  // All hosts and all their starts share one skeleton, so they see the same files.
-  static std::map<std::string, Skeleton> skeletons;
   const std::string place = fmt::format("{}/.skeletons/{}", kHostsFolder, skeletons.size());
   const std::vector<std::string> mounts = inputs::mounts_below(folder);
   if (!mounts.empty() && skeletons.try_emplace(folder, folder, root.lower, place, mounts)
@@ -171,6 +173,8 @@ void mount_machine_folder(const std::string& folder, DiskRoot& root, const std::
                             "on ext4, XFS or tmpfs",
                             folder, std::strerror(refusal))};
 }
+
+bool has_split_folders() { return !skeletons.empty(); }
 
 void check_change(const DiskRoots& roots, const std::string& path, long result) {
   if (path.empty() || (result != -EROFS && result != -EBUSY)) return;

@@ -19,6 +19,8 @@ namespace plumbline::supervisor {
 // Like mount_overlay(), and notes a split in `root`. Throws Stopped.
 void mount_machine_folder(const std::string& folder, DiskRoot& root, const std::string& layers);
 
+bool has_split_folders();
+
 // These two throw Stopped if a split is in the way. Their paths are those of locate().
 // After a call that should have changed `path`.
 void check_change(const DiskRoots& roots, const std::string& path, long result);

@@ -12,10 +12,20 @@
 
 namespace plumbline::supervisor {
 
-void send_notes(int socket, const std::vector<Note>& notes) {
+std::string encode_frame(const std::vector<Note>& notes) {
   std::string frame(sizeof(std::size_t), '\0');
   append_field(frame, notes);
   store(frame.data(), frame.size());
+  return frame;
+}
+
+std::vector<Note> decode_frame(std::string_view frame) {
+  if (frame.empty()) return {};
+  frame.remove_prefix(sizeof(std::size_t));
+  return take_field<std::vector<Note>>(frame);
+}
+
+void send_frame(int socket, std::string_view frame) {
   for (std::string_view rest = frame; !rest.empty();) {
     const ssize_t size = TEMP_FAILURE_RETRY(::send(socket, rest.data(), rest.size(), MSG_NOSIGNAL));
     if (size < 0) return;
@@ -23,7 +33,7 @@ void send_notes(int socket, const std::vector<Note>& notes) {
   }
 }
 
-std::vector<Note> receive_notes(int socket) {
+std::string receive_frame(int socket) {
   std::string frame;  // the two ends take turns, so nothing follows it
   while (frame.size() < sizeof(std::size_t) || frame.size() < load<std::size_t>(frame.data())) {
     // A wait in read would also be woken when the other end takes our bytes.
@@ -34,8 +44,13 @@ std::vector<Note> receive_notes(int socket) {
     if (size <= 0) return {};
     frame.append(piece, size);
   }
-  auto rest = std::string_view(frame).substr(sizeof(std::size_t));
-  return take_field<std::vector<Note>>(rest);
+  return frame;
 }
+
+void send_notes(int socket, const std::vector<Note>& notes) {
+  send_frame(socket, encode_frame(notes));
+}
+
+std::vector<Note> receive_notes(int socket) { return decode_frame(receive_frame(socket)); }
 
 }  // namespace plumbline::supervisor

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 // What the simulator and the supervisor of its hosts tell each other. A step of one host takes a
@@ -29,5 +30,11 @@ struct Note {
 // Both ends of the socket are the same executable. The list is empty if the other end has gone.
 void send_notes(int socket, const std::vector<Note>& notes);
 std::vector<Note> receive_notes(int socket);
+
+// The same in two steps, for a sender that keeps the bytes. An empty frame has no notes.
+std::string encode_frame(const std::vector<Note>& notes);
+std::vector<Note> decode_frame(std::string_view frame);
+void send_frame(int socket, std::string_view frame);
+std::string receive_frame(int socket);
 
 }  // namespace plumbline::supervisor

@@ -15,16 +15,26 @@
 #include "sim/linux/protocol/host_protocol.h"
 
 // Turns structs with named fields into notes, and back. Both ends are the same executable, so the
-// encoding needs no version. A field is trivially copyable, a string, a vector, or such a struct.
+// encoding needs no version. A field is a plain value, a string, an optional, a vector, or such a
+// struct. Equal structs give equal bytes, so that a hash of the bytes can stand for them.
 namespace plumbline::supervisor {
+
+// Without padding, whose bytes are arbitrary.
+template <class Field>
+concept PlainField = std::is_scalar_v<Field> || std::has_unique_object_representations_v<Field>;
+template <class Field>
+concept OptionalField = requires(Field field) { field.has_value(); };
 
 template <class Field>
 void append_field(std::string& bytes, const Field& field) {
-  if constexpr (std::is_trivially_copyable_v<Field>) {
+  if constexpr (PlainField<Field>) {
     append_number(bytes, field);
   } else if constexpr (std::is_same_v<Field, std::string>) {
     append_number(bytes, field.size());
     bytes += field;
+  } else if constexpr (OptionalField<Field>) {
+    append_number(bytes, field.has_value());
+    if (field) append_field(bytes, *field);
   } else if constexpr (std::is_aggregate_v<Field>) {
     boost::pfr::for_each_field(field, [&](const auto& one) { append_field(bytes, one); });
   } else {
@@ -41,10 +51,12 @@ inline std::string_view take_prefix(std::string_view& rest, std::size_t size) {
 template <class Field>
 Field take_field(std::string_view& rest) {
   Field field{};
-  if constexpr (std::is_trivially_copyable_v<Field>) {
+  if constexpr (PlainField<Field>) {
     field = load<Field>(take_prefix(rest, sizeof field).data());
   } else if constexpr (std::is_same_v<Field, std::string>) {
     field = take_prefix(rest, take_field<std::size_t>(rest));
+  } else if constexpr (OptionalField<Field>) {
+    if (take_field<bool>(rest)) field = take_field<typename Field::value_type>(rest);
   } else if constexpr (std::is_aggregate_v<Field>) {
     boost::pfr::for_each_field(field, [&]<class One>(One& one) { one = take_field<One>(rest); });
   } else {

@@ -5,13 +5,16 @@
 #include <string>
 #include <vector>
 
+#include <array>
 #include "sim/linux/debug/frames/frames.h"
 #include "sim/linux/inputs/folder_view.h"
 #include "sim/linux/protocol/core_notes.h"
 #include "sim/linux/protocol/host_layout.h"
+#include "sim/linux/protocol/keeper_calls.h"
 #include "sim/linux/protocol/lines.h"
 #include "sim/linux/protocol/note_encoding.h"
 #include "sim/linux/protocol/preemption/preemption.h"
+#include "sim/linux/protocol/role.h"
 
 // The notes of Note::Topic::kProcesses: they frame each step, and control the commands of a host.
 //
@@ -24,8 +27,12 @@
 //     BeginStep WriteCores               between two steps           Done
 //     BeginStep TakeStacks               at the end of the run       AllStacks
 //     BeginStep ShutDown                 the host is killed          Done
+//     AskRoot                            between two steps           Root
+//     Park                               between two steps           Parked or Refusal
+//     Close                              once, last                  CpuTimes
 //
-// An answer may end with Stopped instead, which ends the run.
+// An answer may end with Stopped instead, which ends the run. A supervisor begins as the fork of a
+// keeper (keeper_calls.h), and first sends Ready. That of a parked world needs no Open.
 //
 // Invariants
 //  1. Both sides take turns. So no program runs while the simulator does.
@@ -57,6 +64,27 @@ struct WriteCores {};
 struct TakeStacks {};
 // The host was paused, as if by SIGSTOP and SIGCONT to all its processes.
 struct Resumed {};
+// The scheduler's further draws follow this seed.
+struct Reseed {
+  std::uint64_t seed;
+};
+
+// The host's threads wait before their first use of these folders or of the world; see first_use.h.
+struct HoldAtFirstUse {
+  std::vector<std::string> folders;
+};
+struct Release {};
+
+struct AskRoot {
+  std::int64_t node;
+};
+
+struct Park {
+  bool is_of_command;  // of the only one, in place of the world
+};
+
+struct Close {};
+
 struct Launch {
   std::uint64_t command;
   std::uint64_t salt;  // decides the ids of its processes
@@ -65,6 +93,8 @@ struct Launch {
   std::string folder;
   bool logs_stdout;
   std::string user = {};
+  Role role = Role::kServer;
+  KeeperAddress parked = {};  // if there is one, the command begins as a copy of that one
 };
 struct Input {
   std::uint64_t command;
@@ -84,12 +114,38 @@ struct Drop {
 
 using ToSupervisor =
     Vocabulary<Note::Topic::kProcesses, Open, BeginStep, Start, ShutDown, WriteCores, TakeStacks,
-               Resumed, Launch, Input, CloseInput, Signal, Drop, sim::PreemptionOrder>;
+               Resumed, Launch, Input, CloseInput, Signal, Drop, sim::PreemptionOrder, Reseed,
+               HoldAtFirstUse, Release, AskRoot, Park, Close>;
 
 // Where the simulator finds the host's files.
 struct Root {
   std::string path;
 };
+// A thread waits before its first use.
+struct Held {};
+
+// Since the supervisor's start.
+struct CpuTimes {
+  std::array<std::int64_t, 3> of_roles_ns = {};
+  std::int64_t of_supervisor_ns = 0;
+};
+
+struct Ready {
+  pid_t supervisor;
+};
+
+// The supervisor is now a keeper. Without one, it has met this obstacle too late, and has ended.
+struct Parked {
+  KeeperAddress keeper = {};
+  CpuTimes times = {};
+  std::string obstacle = {};
+};
+
+// Some state has no copy. The supervisor goes on.
+struct Refusal {
+  std::string obstacle;
+};
+
 struct Output {
   std::uint64_t command;
   std::string bytes;
@@ -140,8 +196,9 @@ struct Done {
   bool has_read_wall_clock = false;
 };
 
-using ToSimulator = Vocabulary<Note::Topic::kProcesses, Root, Output, Log, Remark, InputRead, Ended,
-                               MachineFile, SystemCalls, CoreFile, AllStacks, Done, Stopped, Record,
-                               sim::Preemption, ChildCrashed>;
+using ToSimulator =
+    Vocabulary<Note::Topic::kProcesses, Root, Output, Log, Remark, InputRead, Ended, MachineFile,
+               SystemCalls, CoreFile, AllStacks, Done, Stopped, Record, sim::Preemption,
+               ChildCrashed, Held, CpuTimes, Ready, Parked, Refusal>;
 
 }  // namespace plumbline::supervisor::process_note

@@ -129,6 +129,9 @@ class Network {
   void poll();
   // After the kill of all processes.
   void close_all();
+  void follow_fork(const Renumbering& numbers) {
+    change_keys(by_inode_, std::bind_front(&Renumbering::socket, &numbers));
+  }
 
  private:
   IpSocket& add(std::uint64_t id, int family, int type);

@@ -107,6 +107,10 @@ class SocketModel : public Model {
   void take(const Note& note) override { network_.take(note); }
   void settle() override { network_.poll(); }
   void after_kill() override { network_.close_all(); }
+  void follow_fork(const Renumbering& numbers) override {
+    network_.follow_fork(numbers);
+    unix_.follow_fork(numbers);
+  }
 
  private:
   bool create(Thread& thread, const Call& call) {

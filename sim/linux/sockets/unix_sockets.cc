@@ -70,6 +70,8 @@ bool UnixSockets::reach(Thread& thread, const Call& call, Word address, Word siz
 void UnixSockets::show_peer(Thread& thread, const Call& call) {
   if (thread.attempt(call) != 0) return;
   translate_id_at(program_, thread, call.args[3]);
+  if (const ThreadId before_fork = socket_at(program_, thread, call.int_arg(0)).peer)
+    thread.store(call.args[3], before_fork);
   const auto peer = program_.threads.find(thread.load<ThreadId>(call.args[3]));
   if (peer == program_.threads.end() || thread.load<socklen_t>(call.args[4]) < sizeof(ucred))
     return;

@@ -15,6 +15,9 @@ class UnixSockets {
  public:
   explicit UnixSockets(Program& program) : program_(program) {}
   bool handle(Thread& thread, const Call& call);
+  void follow_fork(const Renumbering& numbers) {
+    change_keys(bound_, std::bind_front(&Renumbering::file, &numbers));
+  }
 
  private:
   void bind(Thread& thread, const Call& call);

@@ -47,6 +47,8 @@ SignalTimer* find_timerfd(Program& program, const OpenFile& file);
 bool handle_futex_call(Program& program, Thread& thread, const Call& call);
 // Whether other processes may have a mapping of this word.
 bool is_shared_memory(const Thread& thread, Word address);
+// In a fork, whose shared memory has other numbers: lets the threads that wait there find it again.
+void follow_shared_futexes(Program& program);
 // Before a thread ends: wakes the threads that join it, or wait for its robust mutexes.
 void abandon_futexes(Program& program, const Thread& thread);
 void abandon_mutexes_of_process(Program& program, ThreadId process);

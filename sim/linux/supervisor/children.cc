@@ -44,12 +44,6 @@ std::chrono::nanoseconds read_real_clock(clockid_t clock) {
   return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
 }
 
-std::chrono::nanoseconds cpu_time_of(pid_t process) {
-  clockid_t clock = 0;
-  if (::clock_getcpuclockid(process, &clock) != 0) return {};
-  return read_real_clock(clock);
-}
-
 void pin_to_core(pid_t thread, int core) {
   cpu_set_t cores{};
   CPU_SET(core, &cores);
@@ -57,6 +51,12 @@ void pin_to_core(pid_t thread, int core) {
 }
 
 }  // namespace
+
+std::chrono::nanoseconds cpu_time_of(pid_t process) {
+  clockid_t clock = 0;
+  if (::clock_getcpuclockid(process, &clock) != 0) return {};
+  return read_real_clock(clock);
+}
 
 std::string name_of_thread(pid_t thread) {
   std::string name;
@@ -67,6 +67,12 @@ std::string name_of_thread(pid_t thread) {
 Children::Children(std::chrono::milliseconds hang_after, unsigned steps_on_one_core)
     : hang_after_(hang_after), steps_on_one_core_(steps_on_one_core) {
   ::sched_getaffinity(0, sizeof allowed_cores_, &allowed_cores_);
+  begin_anew();
+}
+
+void Children::begin_anew() {
+  processes_.clear();
+  early_.clear();
   std::signal(SIGCHLD, SIG_DFL);
   struct sigaction action{};  // without SA_RESTART, so that it interrupts waitpid
   action.sa_handler = [](int) { has_ticked = 1; };

@@ -19,6 +19,8 @@ struct Patience {
 };
 
 std::string name_of_thread(pid_t thread);
+// With 0, of this one.
+std::chrono::nanoseconds cpu_time_of(pid_t process);
 
 // The real processes of the program: waits for them, limits their CPU time, and ends them. The
 // supervisor waits for each as its tracer, and need not be its parent.
@@ -34,6 +36,8 @@ class Children {
   Children(const Children&) = delete;
   ~Children();
 
+  // In a fork of the supervisor, which has no timer, and traces none of the processes.
+  void begin_anew();
   void add(pid_t process) { processes_.insert(process); }
   // Returns the status of waitpid.
   int kill(pid_t process);

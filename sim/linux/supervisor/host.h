@@ -6,8 +6,12 @@
 #include <string>
 #include <vector>
 
+#include <map>
+#include "sim/linux/files/disk_roots.h"
+#include "sim/linux/park/renumbering.h"
 #include "sim/linux/protocol/process_notes.h"
 #include "sim/linux/protocol/socket_notes.h"
+#include "sim/linux/supervisor/first_use.h"
 #include "sim/linux/threads/program.h"
 
 namespace plumbline::supervisor {
@@ -36,6 +40,10 @@ class Model {
   virtual void shut_down() {}
   // After that kill, which has closed their descriptors. These notes arrive too.
   virtual void after_kill() {}
+  // Between two steps. Throws NoCopy if a fork could not follow the present state.
+  virtual void check_copy() const {}
+  // In a fork, which has new files and processes under other numbers.
+  virtual void follow_fork(const Renumbering& /*numbers*/) {}
 };
 
 // The kernel lists its own ids in /proc, so a program gets a folder of links below this one.
@@ -49,10 +57,22 @@ struct TimeWait {
   Nanos until;
 };
 
+struct SegmentUsers {
+  ThreadId maker = 0;
+  ThreadId last = 0;
+};
+
 // What the models of a host keep from one incarnation to the next, until the host loses power.
 struct KernelState {
   std::uint64_t starts = 0;              // of incarnations, with the present one
   std::deque<TimeWait> time_waits = {};  // in the order of their ends
+  // What programs have seen of the files in memory that outlast an incarnation; see stat_calls.cc.
+  std::map<FileKey, ino_t> inodes = {};
+  ino_t last_inode = 0;
+  // Of System V. The kernel does not know who has used the original of a copied segment.
+  int last_segment = -1;
+  bool has_semaphores = false;
+  std::map<int, SegmentUsers> copied_segments = {};
 };
 
 // One incarnation of a simulated node. All its commands run in one Program.
@@ -73,13 +93,18 @@ struct Host {
   const std::vector<HostLayout>& layouts;  // of all servers
   Program& program;
   KernelState& kernel;
+  DiskRoots roots = {};
+  std::optional<FirstUse> first_use = {};
+  std::map<CommandId, Role> roles = {};
+  process_note::CpuTimes* cpu_times = nullptr;      // of all hosts
   std::vector<Note> notes = {};                     // for the simulator, at the end of the step
   std::vector<std::unique_ptr<Model>> models = {};  // in the order of Note::Topic
   bool has_signalfd = false;                        // which only its own process can poll
 };
 
-// hosts_loop.cc: answers `open` and each later step. Returns the exit status.
-int serve_hosts(const process_note::Open& open);
+// hosts_loop.cc: makes the first keeper, whose socket is stdin. It returns only in the forks, with
+// their exit status.
+int serve_hosts();
 
 // process_model.cc: commands.
 std::unique_ptr<Model> make_process_model(Host& host);

@@ -37,7 +37,7 @@ constexpr int kFilterFailed = 255;
   if (invocation.logs_stdout) ::dup2(STDERR_FILENO, STDOUT_FILENO);
   descriptors::close_from(3);
   if (!invocation.folder.empty() && ::chdir(invocation.folder.c_str()) != 0) ::_exit(errno);
-  ::setsid();  // no signals from the terminal
+  if (invocation.leaves_group) ::setsid();
   for (int signal = 1; signal < NSIG; ++signal) std::signal(signal, SIG_DFL);
   const sigset_t none{};
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
@@ -85,9 +85,7 @@ Tracee launch(const Invocation& invocation, const std::array<int, 3>& streams, C
     become_program(invocation, streams, filter);
   }
   children.add(child);
-  constexpr long kOptions = PTRACE_O_EXITKILL | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACEEXEC |
-                            PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK;
-  if (::ptrace(PTRACE_SEIZE, child, 0, kOptions) != 0) {
+  if (::ptrace(PTRACE_SEIZE, child, 0, kTraceOptions) != 0) {
     throw cannot_trace(fmt::format("ptrace: {}", std::strerror(errno)));
   }
   ::ptrace(PTRACE_INTERRUPT, child, 0, 0);

@@ -6,17 +6,23 @@
 #include <string>
 #include <vector>
 
+#include <sys/ptrace.h>
 #include "sim/linux/supervisor/children.h"
 #include "sim/linux/supervisor/filter.h"
 #include "sim/linux/supervisor/tracee.h"
 
 namespace plumbline::supervisor {
 
+inline constexpr long kTraceOptions = PTRACE_O_EXITKILL | PTRACE_O_TRACESECCOMP |
+                                      PTRACE_O_TRACEEXEC | PTRACE_O_TRACECLONE |
+                                      PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK;
+
 struct Invocation {
   std::vector<std::string> words;
   std::vector<std::string> environment;
   std::string folder = {};  // or empty for that of the supervisor
   bool logs_stdout = false;
+  bool leaves_group = true;  // of the supervisor, which may get signals from a terminal
 };
 
 // Of a real process, or with 0 of this one, up to its hard limit.

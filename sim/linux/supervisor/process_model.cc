@@ -9,6 +9,7 @@
 
 #include "nodes/base/assert.h"
 #include "sim/linux/machine/host_users.h"
+#include "sim/linux/park/command.h"
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/host.h"
 
@@ -32,6 +33,7 @@ class ProcessModel : public Model {
   }
 
   void settle() override {
+    if (host_.first_use && host_.first_use->take_calm(program_)) host_.send(process_note::Held{});
     std::erase_if(unread_, [&](const auto& entry) {
       if (program_.streams.standard.at(entry.first).has_input()) return false;
       host_.send(process_note::InputRead{entry.first, entry.second});
@@ -52,7 +54,11 @@ class ProcessModel : public Model {
 
   void start(const process_note::Launch& launch) {
     program_.streams.standard[launch.command];  // which also a command that cannot start has
-    Invocation invocation{launch.words, launch.environment, launch.folder, launch.logs_stdout};
+    host_.roles[launch.command] = launch.role;
+    if (launch.parked.process != 0 && park::adopt_command(host_, launch.command, launch.parked))
+      return;
+    Invocation invocation{launch.words, launch.environment, launch.folder, launch.logs_stdout,
+                          /*leaves_group=*/false};
     std::error_code error;
     if (!launch.folder.empty()) std::filesystem::create_directories(launch.folder, error);
     if (error) {
@@ -95,9 +101,19 @@ class ProcessModel : public Model {
   void on(const process_note::Resumed&) {
     for (auto& [id, thread] : program_.threads) program_.interrupt_by_stop(thread);
   }
+  void on(const process_note::Reseed& reseed) { program_.scheduler.set_seed(reseed.seed); }
+
+  void on(const process_note::HoldAtFirstUse& hold) { host_.first_use.emplace(hold.folders); }
+
+  void on(const process_note::Release&) {
+    host_.first_use.reset();
+    FirstUse::release(program_);
+  }
+
   void on(const process_note::Drop& drop) {
     program_.remove_command(drop.command);
     unread_.erase(drop.command);
+    host_.roles.erase(drop.command);
   }
   void on(const sim::PreemptionOrder& order) {
     program_.preempter.follow(order, program_.scheduler.now());

@@ -13,7 +13,9 @@
 #include <string_view>
 #include <utility>
 
+#include <span>
 #include "sim/linux/descriptors/descriptor.h"
+#include "sim/linux/park/renumbering.h"
 #include "sim/linux/records/record_splitter.h"
 
 namespace plumbline::supervisor {
@@ -57,6 +59,13 @@ class StandardStreams {
 
   std::array<int, 3> ends_of_program() const { return {pipes_[0][0], pipes_[1][1], pipes_[2][1]}; }
   std::optional<FileKind> kind_of(const struct stat& file) const;
+  std::span<const struct stat> files() const { return files_; }
+  std::array<Descriptor, 2> copy_ends(int stream) const {
+    return {Descriptor(::dup(pipes_[stream][0])), Descriptor(::dup(pipes_[stream][1]))};
+  }
+  void follow_fork(const Renumbering& numbers) {
+    for (struct stat& file : files_) numbers.follow(file);
+  }
 
   void add_input(std::string_view bytes) { input_ += bytes; }
   void end_input() { is_input_ending_ = true; }

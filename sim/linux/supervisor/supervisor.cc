@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "sim/linux/park/keeper.h"
 #include "sim/linux/protocol/lines.h"
 #include "sim/linux/protocol/process_notes.h"
 #ifdef PLUMBLINE_TRACING
@@ -65,15 +66,14 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
 
 int supervise_hosts() {
   using namespace supervisor;
-  const std::vector<Note> first = receive_notes(STDIN_FILENO);
-  if (first.empty()) return 0;
+  park::begin_group(kLifeline);
 #ifdef PLUMBLINE_TRACING
-  return serve_hosts(process_note::ToSupervisor::decode_as<process_note::Open>(first.front()));
+  return serve_hosts();
 #else
   const Stopped stopped{"cannot-trace",
                         "this build is not for x86-64, or lacks libseccomp; use `plumbline real`"};
-  send_notes(STDIN_FILENO, {process_note::ToSimulator::encode(stopped)});
-  return 1;
+  for (park::Keeper keeper((Descriptor(STDIN_FILENO)));;)
+    send_notes(keeper.next_call().connection.get(), {process_note::ToSimulator::encode(stopped)});
 #endif
 }
 

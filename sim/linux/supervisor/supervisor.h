@@ -16,7 +16,9 @@ int supervise(const std::vector<std::string>& command,
 
 // With this first argument, main() must call supervise_hosts().
 inline constexpr std::string_view kSuperviseHostsCommand = "supervise-hosts";
-// The same for all commands of all hosts of a run. Its stdin is a socket for host_protocol.h.
+// The same for all commands of all hosts, in a fork for each run. Its stdin is the socket of a
+// keeper, and this descriptor the pipe with which all forks end; see sim/linux/park/keeper.h.
+inline constexpr int kLifeline = 3;
 int supervise_hosts();
 
 }  // namespace plumbline::supervisor

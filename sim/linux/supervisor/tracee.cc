@@ -22,6 +22,7 @@
 #include "sim/linux/protocol/lines.h"
 #include "sim/linux/supervisor/filter.h"
 #include "sim/linux/supervisor/linux_numbers.h"
+#include "sim/linux/threads/vdso.h"
 
 namespace plumbline::supervisor {
 namespace {
@@ -105,6 +106,7 @@ int Tracee::note_stop(int status) {
   if (WIFSTOPPED(status)) ::ptrace(PTRACE_GETREGS, tid_, 0, &registers_);
   if (const std::optional<Call> fork = std::exchange(fork_, {})) set_call(*fork);
   is_stopped_by_filter_ = status >> 16 == PTRACE_EVENT_SECCOMP;
+  is_in_clone_ = status >> 16 >= PTRACE_EVENT_FORK && status >> 16 <= PTRACE_EVENT_CLONE;
   return status;
 }
 
@@ -201,6 +203,20 @@ user_regs_struct& Tracee::change_registers() {
   return registers_;
 }
 
+void Tracee::move_to(pid_t copy) {
+  tid_ = copy;
+  core_ = -1;
+  may_have_interrupt_ = false;
+  has_changed_registers_ = true;
+  if (is_in_clone_) answer(0);  // the original has made the child
+}
+
+void Tracee::restart_from(const user_regs_struct& registers, bool is_at_filter) {
+  change_registers() = registers;
+  is_stopped_by_filter_ = is_at_filter;
+  if (is_before_call()) rewind_call();
+}
+
 void Tracee::load_registers() { ::ptrace(PTRACE_GETREGS, tid_, 0, &registers_); }
 
 std::string Tracee::vector_registers() const {
@@ -277,9 +293,6 @@ void Tracee::without_signals(const std::function<void()>& work) const {
 }
 
 void Tracee::before_entry(const std::function<void()>& work) {
-  // 1: xchg %rax, %rbx; mov %ebp, %eax; syscall; jmp 1b
-  // The filter stops each getpid of this loop, and rbx then has the result of the call before it.
-  constexpr Word kCallsInLoop = 0xf8eb'050f'e889'9348;
   const user_regs_struct entry = registers_;
   const long code = ::ptrace(PTRACE_PEEKTEXT, tid_, entry.rip, 0);
   if (::ptrace(PTRACE_POKETEXT, tid_, entry.rip, kCallsInLoop) != 0)

@@ -65,6 +65,8 @@ class Tracee {
   bool is_before_call() const;
   // Whether that call passes, and has stopped only so that this class sees it; see filter.h.
   bool is_before_watched_call() const;
+  // Whether the kernel has stopped it at the filter or within a clone, and not on its way out.
+  bool is_within_call() const { return is_stopped_by_filter_ || is_in_clone_; }
   // Whether its call has returned only to be made again, unless a signal handler runs first.
   bool will_repeat_call() const;
   const user_regs_struct& registers() const { return registers_; }
@@ -73,6 +75,11 @@ class Tracee {
   void load_registers();
   // Those of x87, SSE and AVX, as bytes.
   std::string vector_registers() const;
+
+  // These two are for the copy of a parked thread, which stands at the filter if is_within_call().
+  // The first goes on where this object is. The second repeats a call that has no answer yet.
+  void move_to(pid_t copy);
+  void restart_from(const user_regs_struct& registers, bool is_at_filter);
 
   // These functions need a thread that has stopped at a system call.
   Call call() const;
@@ -160,6 +167,7 @@ class Tracee {
   user_regs_struct registers_{};
   bool has_changed_registers_ = false;
   bool is_stopped_by_filter_ = false;
+  bool is_in_clone_ = false;
   bool is_answered_as_made_ = false;
   mutable Word address_of_text_ = 0;  // several models read the path of one call
   mutable std::string text_;

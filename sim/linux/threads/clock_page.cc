@@ -24,6 +24,12 @@ ClockPage::~ClockPage() {
   ::close(file_);
 }
 
+void ClockPage::follow_fork() {
+  if (values_ != nullptr)
+    std::ignore =
+        ::mmap(values_, kPageBytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, file_, 0);
+}
+
 std::string ClockPage::path() const { return fmt::format("/proc/{}/fd/{}", ::getpid(), file_); }
 
 Word ClockPage::map_into(Tracee& thread, Word path) {

@@ -46,6 +46,8 @@ class ClockPage {
   ~ClockPage();
 
   std::string path() const;
+  // In a fork, whose descriptor leads to a copy of the page.
+  void follow_fork();
   // Returns the address of the library, or 0 if the thread may not map it.
   // REQUIRES: within before_entry(); `path` is the address of path() in the thread.
   static Word map_into(Tracee& thread, Word path);

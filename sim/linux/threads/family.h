@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include <algorithm>
 #include "sim/linux/threads/scheduler.h"
 
 namespace plumbline::supervisor {
@@ -74,6 +75,11 @@ class Family {
   // The first process of a command leads a session of its own.
   void start(ThreadId process);
   void fork(ThreadId parent, ThreadId thread, ThreadId child, int exit_signal);
+  // For a process of another Family, with all its relatives.
+  void adopt(ThreadId process, const Member& member) {
+    members_[process] = member;
+    attachments_ = std::max(attachments_, member.place_in_list + 1);
+  }
   void execute(ThreadId process);
   // The first thread of the process takes over the children of `thread`.
   void end_thread(ThreadId process, ThreadId thread);

@@ -8,10 +8,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
-#include <fstream>
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
+#include "sim/linux/debug/memory_map.h"
 #include "sim/linux/supervisor/calls.h"
 
 namespace plumbline::supervisor {
@@ -26,14 +26,13 @@ Event unshared_futex(const Thread& thread, Word address, bool is_private) {
 Event futex_at(const Thread& thread, Word address, bool is_private) {
   fail_unless(address % sizeof(int) == 0, EINVAL);
   if (is_private) return unshared_futex(thread, address, true);
-  std::ifstream maps(fmt::format("/proc/{}/maps", thread.tid()));
-  Word start = 0, end = 0, offset = 0, inode = 0;
-  char sharing = 0;
-  for (std::string line; end <= address && std::getline(maps, line);)
-    std::sscanf(line.c_str(), "%lx-%lx %*3c%c %lx %*s %lu", &start, &end, &sharing, &offset,
-                &inode);
-  if (sharing != 's') return unshared_futex(thread, address, false);
-  return {Event::kFutex, 0, combine(mix(inode), offset + address - start)};
+  for (const Mapping& mapping : read_mappings(thread.tid())) {
+    if (address >= mapping.end) continue;
+    if (!mapping.has_right('s')) break;
+    const Word file = combine(mix(mapping.device), mapping.inode);
+    return {Event::kFutex, 0, combine(file, mapping.offset + address - mapping.start)};
+  }
+  return unshared_futex(thread, address, false);
 }
 
 void wait_for_futex(Program& program, Thread& thread, const Call& call, const Event& event) {
@@ -83,6 +82,14 @@ void abandon_mutexes(Program& program, const Thread& thread) {
 
 bool is_shared_memory(const Thread& thread, Word address) {
   return futex_at(thread, address, /*is_private=*/false).process == 0;
+}
+
+void follow_shared_futexes(Program& program) {
+  for (const auto& [id, thread] : program.threads) {
+    const std::optional<Event> wait = program.scheduler.wait_of(id);
+    if (wait && wait->kind == Event::kFutex && wait->process == 0)
+      program.scheduler.requeue(*wait, futex_at(thread, thread.call().args[0], false), INT_MAX);
+  }
 }
 
 void abandon_futexes(Program& program, const Thread& thread) {

@@ -27,6 +27,7 @@ void exit_thread(Program& program, Thread& thread) {
   }
   PLUMB_ASSERT(alive >= 1);
   if (alive == 1) {
+    program.count_cpu_time(thread.process);
     thread.change_registers().orig_rax = SYS_exit_group;
     return;
   }
@@ -177,6 +178,7 @@ bool handle_process_call(Program& program, Thread& thread, const Call& call) {
     case SYS_exit: exit_thread(program, thread); break;
     case SYS_exit_group:
       note_exit(program, thread, call.int_arg(0));
+      program.count_cpu_time(thread.process);
       abandon_mutexes_of_process(program, thread.process);
       program.scheduler.make_call_instant();
       break;

@@ -108,6 +108,35 @@ void Program::start_command(CommandId command, const Invocation& invocation, std
   on_exec(thread);
 }
 
+void Program::adopt(CommandId command, Thread thread, const Family::Member& process) {
+  const ThreadId id = commands_.try_emplace(command, thread.id).first->second.last = thread.id;
+  if (id == thread.process) {
+    add_process(id, thread.tid());
+    children.add(thread.tid());
+    family.adopt(id, process);
+  }
+  thread.command = command;
+  thread.started = scheduler.now();
+  scheduler.add(id);
+  threads.emplace(id, std::move(thread));
+}
+
+void Program::follow_fork(const std::map<pid_t, pid_t>& copies, const Renumbering& numbers) {
+  for (auto& [id, thread] : threads) {
+    thread.move_to(copies.at(thread.tid()));
+    if (id != thread.process) continue;
+    add_process(id, thread.tid());
+    children.add(thread.tid());
+  }
+  clock_page.follow_fork();
+  for (auto& [command, standard] : streams.standard) standard.follow_fork(numbers);
+  change_keys(sockets, std::bind_front(&Renumbering::socket, &numbers));
+  for (auto& [id, timer] : timers) {
+    if (timer.kind == SignalTimer::kDescriptor) timer.pipe = numbers.pipes.at(timer.pipe);
+  }
+  follow_shared_futexes(*this);
+}
+
 void Program::signal_command(CommandId command, int signal) {
   std::set<ThreadId> processes;
   for (const auto& [id, thread] : threads) {
@@ -251,6 +280,7 @@ void Program::run_thread(Thread& thread) {
 void Program::on_call(Thread& thread) {
   if (!std::exchange(thread.traps_cpuid, true)) return trap_cpuid(thread);
   const Call call = thread.call();
+  if (host != nullptr && host->first_use && host->first_use->hold(*this, thread, call)) return;
   scheduler.begin_call();
   thread.is_at_site = true;
   // Lookups take no time and count in no hash, so that one more moves no later event.
@@ -366,6 +396,13 @@ void Program::clear_process(ThreadId process) {
     const Thread& thread = (next++)->second;
     if (thread.process == process) remove_thread(thread.id);
   }
+}
+
+void Program::count_cpu_time(ThreadId process) const {
+  if (host == nullptr) return;
+  const Thread& first = threads.at(process);
+  const auto role = static_cast<std::size_t>(host->roles.at(first.command));
+  host->cpu_times->of_roles_ns.at(role) += supervisor::cpu_time_of(first.tid()).count();
 }
 
 void Program::end_command(CommandId command, int status) const {

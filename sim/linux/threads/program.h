@@ -117,6 +117,7 @@ struct Socket {
   bool is_stream = false;
   Nanos receive_timeout = 0;  // 0 for none
   Nanos send_timeout = 0;
+  ThreadId peer = 0;  // of SO_PEERCRED, if the socket is a copy
 };
 
 // All processes and threads of one node: of a Maelstrom node, or of one incarnation of a host. It
@@ -158,6 +159,11 @@ class Program {
 
   // `draw` decides the ids of its processes. Throws Stopped.
   void start_command(CommandId command, const Invocation& invocation, std::uint64_t draw);
+  // In its place: adds one thread of a copied command. The first one is that of the first process.
+  void adopt(CommandId command, Thread thread, const Family::Member& process);
+  // In a fork of the world. `copies` has the kernel's id of each new thread by that of the parked
+  // one.
+  void follow_fork(const std::map<pid_t, pid_t>& copies, const Renumbering& numbers);
   void signal_command(CommandId command, int signal);
   void remove_command(CommandId command);
   bool is_first_process(const Thread& thread) const;
@@ -170,6 +176,8 @@ class Program {
   void run(const Step& step);
   std::optional<Nanos> next_deadline() const;
 
+  // Adds the real CPU time of a process to that of its role. Call it once, before the process ends.
+  void count_cpu_time(ThreadId process) const;
   // These two destroy threads, perhaps the running one.
   void remove_thread(ThreadId id);
   void end_process(ThreadId process, int status);

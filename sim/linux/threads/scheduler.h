@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include <algorithm>
 #include "sim/linux/threads/pace.h"
 
 namespace plumbline::supervisor {
@@ -104,6 +105,8 @@ class Scheduler {
   Nanos now() const { return now_; }
   // Ignores an earlier time: work may have moved the clock beyond the simulator's.
   void advance_to(Nanos time);
+  // No thread runs before this time, and the present step ends if that is too far.
+  void work_until(Nanos time) { now_ = std::max(now_, time); }
   std::optional<Nanos> next_deadline() const;
   void move_wall_clock(Nanos jump);
   Nanos cpu_time(ThreadId id) const;

@@ -82,6 +82,7 @@ void signal_group(Program& program, Thread& thread, const Call& call) {
 void signal_process(Program& program, ThreadId process, int signal) {
   const pid_t real = program.threads.at(process).tid();
   if (signal == SIGKILL) {
+    program.count_cpu_time(process);
     abandon_mutexes_of_process(program, process);
     return program.end_process(process, program.children.kill(real));
   }

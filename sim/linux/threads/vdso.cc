@@ -105,6 +105,7 @@ constexpr std::string_view kFunctions[] = {"__vdso_clock_gettime", "__vdso_getti
                                            "__vdso_time", "__vdso_clock_getres", "__vdso_getcpu"};
 constexpr Elf64_Word kSymbols = 1 + std::size(kFunctions);  // the first one is empty
 constexpr Elf64_Xword kFunctionBytes = 64;
+constexpr std::size_t kLoopInCode = 224;          // after clock_getres
 constexpr Elf64_Half kVersion = 2;                // the first index that is not reserved
 constexpr Elf64_Word kHashOfVersion = 0x3ae75f6;  // ELF's hash of LINUX_2.6
 
@@ -130,6 +131,8 @@ Elf64_Phdr segment(Elf64_Word type, Elf64_Word flags, Elf64_Off start, Elf64_Xwo
 }
 
 }  // namespace
+
+std::size_t loop_in_vdso() { return offsetof(Image, code) + kLoopInCode; }
 
 std::string vdso_image() {
   std::string names(1, '\0');
@@ -170,6 +173,7 @@ std::string vdso_image() {
   }
   names.copy(image.names, sizeof image.names);
   std::memcpy(image.code, plumbline_vdso_code, sizeof image.code);
+  std::memcpy(image.code + kLoopInCode, &kCallsInLoop, sizeof kCallsInLoop);
   return {reinterpret_cast<const char*>(&image), sizeof image};
 }
 

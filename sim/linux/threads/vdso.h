@@ -19,6 +19,12 @@ struct ClockValues {
   unsigned long read_clocks;  // the library adds each one that it reads
 };
 
+// 1: xchg %rax, %rbx; mov %ebp, %eax; syscall; jmp 1b
+// The filter stops each getpid of this loop, and rbx then has the result of the call before it.
+inline constexpr unsigned long kCallsInLoop = 0xf8eb'050f'e889'9348;
+// Where the library has that code, for the supervisor.
+std::size_t loop_in_vdso();
+
 // A shared library of less than a page, with the functions and the version of the kernel's vDSO.
 std::string vdso_image();
 

@@ -1,6 +1,7 @@
 """conformance_test.py ON_HOSTS CASES: the kernel is the oracle for simulated hosts.
 
-Each case prints the same natively and on a host, or is refused by name. ONLY selects by a pattern.
+Each case prints the same natively and on a host, or is refused by name. It has the same trace with
+--strace, and with forks. ONLY selects by a pattern.
 """
 
 import os
@@ -43,6 +44,10 @@ class Conformance(Hosted):
         straced = self.on_hosts("--strace", 1, *words)
         self.assertEqual(straced.stdout, run.stdout, "--strace has changed the run")
         self.assertIn(" execve(", straced.stderr)
+        events = int(re.search(r"^ns \d+ events (\d+)", run.stdout, re.M)[1])
+        forked = self.on_hosts(*words, PLUMBLINE_FORKS=str(events // SEEDS + 1))
+        self.assertEqual(forked.stdout, run.stdout, "a fork has changed the run")
+        self.assertNotIn("in its fork", forked.stderr)
 
     def test_each_case_is_equal_or_refused(self):
         for name, refusal in (line.split(":") for line in self.natively("--hosts")):

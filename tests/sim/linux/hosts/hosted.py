@@ -1,5 +1,6 @@
 """A test case that runs shell commands on simulated hosts."""
 
+import os
 import pathlib
 import subprocess
 import tempfile
@@ -13,9 +14,9 @@ class Hosted(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def on_hosts(self, *words):
+    def on_hosts(self, *words, **variables):
         run = subprocess.run([given.on_hosts, *map(str, words)], text=True, capture_output=True,
-                             check=False, timeout=SECONDS_MAX)
+                             check=False, timeout=SECONDS_MAX, env=os.environ | variables)
         if run.stderr.startswith("this machine cannot boot a host"):
             self.skipTest(run.stderr)
         return run

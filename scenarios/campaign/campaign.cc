@@ -42,7 +42,8 @@ SeedJob job_of_seed(const CampaignOptions& options, std::uint64_t seed) {
           .plant = options.plant,
           .out = options.out,
           .program = options.systems->program(),
-          .check_determinism = checks_determinism(options, seed) || is_first_of_program};
+          .check_determinism = checks_determinism(options, seed) || is_first_of_program,
+          .trusts_snapshots = scenario.subject().has_hosts && !is_first_of_program};
 }
 
 Status Campaign::open_results() {

@@ -150,6 +150,9 @@ void ForkPool::reap(const Sink& sink) {
     end.cpu_us =
         static_cast<std::uint64_t>(used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1'000'000 +
         static_cast<std::uint64_t>(used.ru_utime.tv_usec + used.ru_stime.tv_usec);
+    end.hosted = job.box->vitals.hosted;
+    end.cpu_us += static_cast<std::uint64_t>(end.hosted.total_us());
+    sim::hosted_times() += end.hosted;
     if (!job.box->has_answered) {
       end.box = job.box;
       end.longest_event = job.watchdog.longest_event();

@@ -32,6 +32,7 @@ struct JobEnd {
   std::string errors;  // standard error, its beginning and its end
   int signal = 0;
   std::uint64_t cpu_us = 0;
+  sim::HostedTimes hosted = {};  // a part of that
   // Of a job that did not finish.
   int exit_status = 0;
   std::shared_ptr<const BlackBox> box = {};

@@ -49,10 +49,12 @@ std::vector<std::string> other_environment() {
       "MALLOC_ARENA_MAX=1",
       "MALLOC_CONF=junk:true,tcache:false",
       "LC_ALL=C.UTF-8",
-      "TZ=Asia/Kathmandu"};
+      "TZ=Asia/Kathmandu",
+      "PLUMBLINE_FORKS=0"};
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string text = *variable;
-    const bool replaced = text.starts_with("PLUMBLINE_RERUN=") || text.starts_with("MALLOC_") ||
+    const bool replaced = text.starts_with("PLUMBLINE_RERUN=") ||
+                          text.starts_with("PLUMBLINE_FORKS=") || text.starts_with("MALLOC_") ||
                           text.starts_with("LC_") || text.starts_with("TZ=");
     if (!replaced) variables.push_back(text);
   }
@@ -155,6 +157,9 @@ Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace
     return rerun;
   }
   rerun.ran = true;
+  // The kernel has counted these for this process, which has waited for the new one.
+  const auto [servers, clients, probes] = answer["hosted_us"].get<std::array<std::int64_t, 3>>();
+  sim::hosted_times() += {servers, clients, probes, -servers - clients - probes};
   rerun.trace_hash = answer["trace_hash"].get<std::uint64_t>();
   rerun.events = answer["events"].get<std::uint64_t>();
   rerun.verdict = answer.value("verdict", "");
@@ -191,6 +196,11 @@ int rerun_main(const Systems& systems, const std::string& run_json, const std::s
   JobEnd end = run_job(true, true);
   // A crash of the other seed says nothing about this one.
   if (has_died(end) && has_died(run_job(true, false))) end = run_job(false, true);
+  if (Json answer = parse_json_text<Json>(end.answer); answer.is_object()) {
+    const sim::HostedTimes& hosted = sim::hosted_times();
+    answer["hosted_us"] = {hosted.servers_us, hosted.clients_us, hosted.probes_us};
+    end.answer = dump_json_lossy(answer);
+  }
   const std::string line = end.box            ? diagnose(end).sentence
                            : end.has_answer() ? end.answer
                                               : "could not write " + trace;

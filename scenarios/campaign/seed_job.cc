@@ -88,6 +88,8 @@ void check_determinism(const std::string& run_json, const Scenario& scenario, Ru
   const std::string where = one.ran && two.ran ? compare(first, second) : std::string();
   result.sentence = "the second run, in a new process, differed: " +
                     (where.empty() ? std::string("but two further runs were equal") : where);
+  if (where.empty() && scenario.subject().has_hosts)
+    result.sentence += "; only the first began at a snapshot, so try PLUMBLINE_FORKS=0";
   if (!scenario.program) return;
   result.sentence +=
       scenario.program->lockstep
@@ -146,6 +148,14 @@ std::vector<FurtherFailure> save_further_failures(const SeedJob& job, const RunR
       one = {failure, run, file.replay};
   }
   return all;
+}
+
+// A new process would have to run the preflight, the boot and the starts of the clients again.
+bool passes_again_from_snapshots(const SeedJob& job, const RunResult& result) {
+  if (!job.trusts_snapshots || result.verdict != RunVerdict::kPass) return false;
+  SimRun again(job.request);
+  again.run();
+  return again.simulation().trace().hash() == result.trace_hash;
 }
 
 // No tripwire guards a program, so its failures count only if they repeat.
@@ -247,8 +257,9 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
     return !identity.empty() && job.known_failures.contains(identity);
   };
   const bool must_repeat = has_failure_to_repeat(job, result);
-  const bool is_sampled =
-      job.check_determinism && (!is_known() || is_like_assertion(result.property));
+  const bool is_sampled = job.check_determinism &&
+                          (!is_known() || is_like_assertion(result.property)) &&
+                          (must_repeat || !passes_again_from_snapshots(job, result));
   if ((is_sampled || must_repeat) && !result.is_interrupted) {
     std::error_code ignored;
     std::filesystem::create_directories(directory, ignored);

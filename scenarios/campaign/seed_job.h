@@ -17,6 +17,8 @@ struct SeedJob {
   std::string out;                    // output directory; failures leave a run directory below it
   std::string program = "plumbline";  // in the command that replays it
   bool check_determinism = false;
+  // If it passes, its second run may begin at the same snapshots, and needs no new process.
+  bool trusts_snapshots = false;
   // A failure with one of these identities gets only its line, and no second run and no files.
   // An assertion with one of them stays among the seeds whose determinism is checked.
   std::set<std::string> known_failures = {};

@@ -1,5 +1,7 @@
 #include "scenarios/cli/suite_reports.h"
 
+#include <sys/resource.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
@@ -22,11 +24,30 @@
 #include "scenarios/cli/other_programs.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/run/run_result.h"
+#include "sim/vitals.h"
 
 namespace plumbline::cli {
 namespace {
 
 namespace fs = std::filesystem;
+
+// Of this command so far, if it has run programs on hosts.
+void print_cpu_times() {
+  const sim::HostedTimes& hosted = sim::hosted_times();
+  if (hosted.total_us() == 0) return;
+  std::int64_t own_us = hosted.supervisors_us;
+  for (const int whose : {RUSAGE_SELF, RUSAGE_CHILDREN}) {
+    rusage used{};
+    ::getrusage(whose, &used);
+    for (const timeval& time : {used.ru_utime, used.ru_stime})
+      own_us += time.tv_sec * 1'000'000 + time.tv_usec;
+  }
+  const auto in_seconds = [](std::int64_t us) { return static_cast<double>(us) / 1e6; };
+  print_text(
+      "\nCPU time: %.1f s (servers %.1f s, clients %.1f s, probes %.1f s, Plumbline %.1f s)\n",
+      in_seconds(hosted.total_us() - hosted.supervisors_us + own_us), in_seconds(hosted.servers_us),
+      in_seconds(hosted.clients_us), in_seconds(hosted.probes_us), in_seconds(own_us));
+}
 
 constexpr std::size_t kPagesMax = 20;
 constexpr const char* kLedgerCopy = "ledger-copy.db";
@@ -246,6 +267,7 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
     const reports::TableOptions table{.colour = use_color(arguments.terminal),
                                       .waits = arguments.waits};
     print_styled(reports::suite_table(summary, table));
+    print_cpu_times();
     print_text("\nreport: %s\n", (fs::path(out) / "suite.html").c_str());
   }
   if (!written) complain(written.error().detail);

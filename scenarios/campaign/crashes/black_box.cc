@@ -238,6 +238,7 @@ std::shared_ptr<BlackBox> make_black_box() {
   // No constructor runs, so that a job that lives touches only the first page.
   auto* const box = static_cast<BlackBox*>(memory);
   if (sim::vitals != nullptr) box->vitals = *sim::vitals;
+  box->vitals.hosted = {};
   return {box, [](BlackBox* mapped) { ::munmap(mapped, sizeof(BlackBox)); }};
 }
 

@@ -90,6 +90,7 @@ bool CommandCluster::can(scenarios::FaultKind kind) const {
 
 void CommandCluster::start_everything() {
   hosts::Options options = command_->hosts();
+  options.shares_past = true;
   options.cores = core_order();
   options.on_core = [this](NodeId host, const programs::CoreFile& core) {
     note_core({simulation().name(host), now(), core});

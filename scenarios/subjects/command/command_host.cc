@@ -78,11 +78,20 @@ hosts::Launch CommandHost::launch_of(const std::string& name, const std::string&
   return {.command = {"/bin/sh", "-c", line},
           .environment = {"DATA=" + harness::host_data(kHostNode),
                           "TMPDIR=" + harness::host_tmpdir(kHostNode)},
-          .name = name};
+          .name = name,
+          .role = supervisor::Role::kClient};
 }
 
 std::unique_ptr<Node> CommandHost::boot(World& world) {
-  std::unique_ptr<hosts::Host> host = (*hosts_)->boot(world);
+  // The checks of all disks begin alike.
+  std::function<void()> send_input;
+  if (errand_.printed) {
+    send_input = [this] {
+      process_->send(*errand_.printed);
+      process_->close_input();
+    };
+  }
+  std::unique_ptr<hosts::Host> host = (*hosts_)->boot(world, send_input);
   hosts::Launch launch = launch_of(errand_.name, errand_.line);
   launch.on_output = [this, &world](std::string_view bytes) { take_output(world, bytes, true); };
   launch.on_log = [this, &world](std::string_view bytes) { take_output(world, bytes, false); };
@@ -91,12 +100,10 @@ std::unique_ptr<Node> CommandHost::boot(World& world) {
     outcome_.remarks.add("the " + errand_.name, text);
   };
   launch.on_crash = [this](const frames::Stack& stack) { outcome_.stacks = {stack}; };
-  if (errand_.printed) {
-    launch.command.back().insert(0, "exec <\"$PRINTED\"; ");
+  if (errand_.printed)
     launch.environment.push_back("PRINTED=" + harness::host_tmpdir(kHostNode) + kPrintedFile);
-  }
   process_ = host->launch(std::move(launch));
-  process_->close_input();
+  if (!send_input) process_->close_input();
   return host;
 }
 
@@ -163,6 +170,7 @@ Outcome run_errand(sim::Options simulated, hosts::Options options, Errand errand
                    inputs::Inputs* inputs) {
   sim::Simulation simulation(std::move(simulated));
   options.names_callers = errand.names_callers;
+  options.shares_past = errand.printed.has_value();
   CommandHost host(simulation, std::move(options), errand.before_call != nullptr);
   simulation.add_node(kHostNode, "n1", [&](World& world) { return host.boot(world); });
   std::optional<Outcome> outcome;

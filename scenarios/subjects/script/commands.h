@@ -42,6 +42,10 @@ class Commands {
   // Without a host, the command runs beside the clients.
   virtual std::unique_ptr<Command> start(std::optional<NodeId> host, ChildOptions options,
                                          Lines lines) = 0;
+  // For ready(), leader() and their kin.
+  virtual std::unique_ptr<Command> start_probe(std::optional<NodeId> host, ChildOptions options) {
+    return start(host, std::move(options), Lines::kLogged);
+  }
   // The process of the client that runs as this node.
   virtual std::unique_ptr<Command> start_client(NodeId /*client*/, ChildOptions options) {
     return start({}, std::move(options), Lines::kExchanged);

@@ -127,8 +127,8 @@ std::optional<bool> ScriptObserver::run(Yield& yield, NodeId node, const std::st
                                             {},
                                             variables_of(node)};
   command.output = output;
-  const auto process = commands_->start(container != nullptr ? std::optional(node) : std::nullopt,
-                                        std::move(command), Commands::Lines::kLogged);
+  const auto process = commands_->start_probe(
+      container != nullptr ? std::optional(node) : std::nullopt, std::move(command));
   std::optional<ProcessEnd> end;
   for (const Instant until = world_.clock.now() + limit; !end && world_.clock.now() < until;
        end = process->ended())

@@ -212,12 +212,13 @@ void ScriptRun::step() {
 
 // REQUIRES: the nodes are ready.
 bool ScriptRun::may_begin_preflight() {
-  if (nemesis_ == nullptr || tests() == nullptr) return nemesis_ != nullptr;
-  if (tests()->awaits_setup(world_.start_within)) {
+  if (nemesis_ == nullptr) return false;
+  if (tests() != nullptr && tests()->awaits_setup(world_.start_within)) {
     if (const auto text = tests()->missing_setup(world_.start_within)) fail(failed_start(*text));
     return false;
   }
-  const Status begun = tests()->begin();
+  world_.end_boot();
+  const Status begun = tests() != nullptr ? tests()->begin() : Status();
   if (!begun) fail(wrong_script(begun.error().detail));
   return begun.ok();
 }

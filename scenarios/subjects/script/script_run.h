@@ -39,6 +39,8 @@ struct ScriptWorld {
   const scenarios::Observer* store = nullptr;
   // "3 failed calls, 412 lost bytes", if the world counts what the faults have met.
   std::function<std::string()> describe_evidence = [] { return std::string(); };
+  // Called once, when the servers are ready, and before anything has asked which clients they get.
+  std::function<void()> end_boot = [] {};
 };
 
 // One run of a server's script, for `sim` and `real` alike. It leads through the phases, acts as

@@ -10,11 +10,13 @@
 #include <sstream>
 #include <utility>
 
+#include <ranges>
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "reports/text.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/subjects/common/failures/message.h"
+#include "sim/linux/hosts/recall.h"
 #include "sim/linux/inputs/secrets.h"
 #include "sim/linux/inputs/variables.h"
 #include "sim/simulated_code.h"
@@ -30,7 +32,8 @@ std::string folder_of_reports(const std::string& log) {
   return "/dev/shm/test-reports-" + hex16(hash_bytes(log));
 }
 
-std::map<std::string, std::string> files_in(const std::string& folder) {
+// In the order of their names.
+std::vector<std::string> texts_in(const std::string& folder) {
   std::map<std::string, std::string> files;
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(folder, error)) {
@@ -39,7 +42,7 @@ std::map<std::string, std::string> files_in(const std::string& folder) {
     text.resize(std::min(entry.file_size(error), kCommandReportBytesMax));
     std::ifstream(entry.path(), std::ios::binary).read(text.data(), std::ssize(text));
   }
-  return files;
+  return std::ranges::to<std::vector>(std::views::values(files));
 }
 
 }  // namespace
@@ -82,7 +85,10 @@ std::vector<CommandReason> reasons_of(const HostCommands& commands, NodeId host,
   const std::string_view output =
       found == commands.logs().end() ? std::string_view() : found->second;
   std::vector<test_results::FailedTest> tests = test_results::read_tap(output);
-  for (const auto& [name, text] : files_in(commands.hosts().root_of(host) + folder_of_reports(log)))
+  const auto read = [&](const hosts::RootOf& root_of) {
+    return texts_in(root_of(host) + folder_of_reports(log));
+  };
+  for (const std::string& text : hosts::recall(commands.hosts(), log, read))
     std::ranges::move(test_results::read_report(text), std::back_inserter(tests));
   std::vector<CommandReason> reasons;
   for (const test_results::FailedTest& test : tests)

@@ -16,6 +16,8 @@ namespace {
 constexpr std::size_t kLogBytesMax = 4 << 20;
 constexpr std::size_t kPipeBytes = 64 << 10;
 constexpr std::size_t kLineBytesMax = 16 << 20;
+// Each start of each of them keeps its memory until the campaign ends.
+constexpr std::uint32_t kParkedClientsMax = 16;
 
 class HostCommand final : public harness::Command {
  public:
@@ -122,6 +124,8 @@ std::unique_ptr<harness::Command> HostCommands::launch(NodeId host,
   }
   hosts::Launch launch = launch_of(host, options);
   launch.on_log = std::bind_front(&HostCommands::add_output, this, host, options.output);
+  launch.role = told.role;
+  launch.is_from_parked_runtime = told.is_from_parked_runtime;
   launch.on_end = told.on_end;
   launch.on_crash = told.on_crash;
   launch.on_crash_of_child = told.on_crash_of_child;
@@ -136,7 +140,16 @@ std::unique_ptr<harness::Command> HostCommands::start(std::optional<NodeId> host
   const auto keep = [this, log = options.output](const frames::Stack& stack) {
     crashes_[log] = stack;
   };
-  return launch(host.value_or(kScriptNode), options, lines, {.on_crash = keep});
+  return launch(host.value_or(kScriptNode), options, lines,
+                {.on_crash = keep, .role = supervisor::Role::kClient});
+}
+
+std::unique_ptr<harness::Command> HostCommands::start_client(NodeId client,
+                                                             harness::ChildOptions options) {
+  const bool is_parked =
+      parks_runtimes_ && client.value < scenarios::SimCluster::kFirstClient + kParkedClientsMax;
+  return launch(client, options, Lines::kExchanged,
+                {.role = supervisor::Role::kClient, .is_from_parked_runtime = is_parked});
 }
 
 void HostCommands::add_output(NodeId host, const std::string& log, std::string_view bytes) {

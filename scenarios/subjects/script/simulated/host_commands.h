@@ -36,15 +36,21 @@ class HostCommands final : public harness::Commands {
   // REQUIRES: the node is up.
   hosts::Host& host(NodeId node) const;
 
-  // `told` has the callbacks for ends and crashes. They are not called at the end of the host.
+  // `told` has the role, and the callbacks for ends and crashes. They are not called at the end of
+  // the host.
   std::unique_ptr<harness::Command> launch(NodeId host, const harness::ChildOptions& options,
                                            Lines lines, const hosts::Launch& told = {});
   std::unique_ptr<harness::Command> start(std::optional<NodeId> host, harness::ChildOptions options,
                                           Lines lines) override;
-  std::unique_ptr<harness::Command> start_client(NodeId client,
-                                                 harness::ChildOptions options) override {
-    return launch(client, options, Lines::kExchanged);
+  std::unique_ptr<harness::Command> start_probe(std::optional<NodeId> host,
+                                                harness::ChildOptions options) override {
+    return launch(host.value_or(kScriptNode), options, Lines::kLogged,
+                  {.role = supervisor::Role::kProbe});
   }
+  std::unique_ptr<harness::Command> start_client(NodeId client,
+                                                 harness::ChildOptions options) override;
+  // From now on, the first clients start from their parked runtimes.
+  void park_runtimes() { parks_runtimes_ = true; }
 
   // The lines of a log whose name ends in ".log" also go to the trace.
   void add_output(NodeId host, const std::string& log, std::string_view bytes);
@@ -64,6 +70,7 @@ class HostCommands final : public harness::Commands {
   std::shared_ptr<hosts::Hosts> hosts_;
   TakeLine take_line_;
   TakeRemark take_remark_;
+  bool parks_runtimes_ = false;
   std::map<NodeId, Booted*> booted_;
   std::map<std::string, std::string> logs_;
   std::map<std::string, frames::Stack> crashes_;

@@ -67,6 +67,8 @@ bool ServerCluster::names_callers() const {
 Status ServerCluster::open_hosts() {
   hosts::Options options = server_->hosts;
   options.names_callers = names_callers();
+  options.shares_past = true;
+  if (is_in_shared_boot_) options.first_seed = kSeedOfPreflight;
   options.on_stop = [this](NodeId host, const std::string& kind, const std::string& text) {
     const programs::Stopped stopped{
         .kind = kind, .text = text, .stacks = commands_->hosts().take_stacks(host)};
@@ -108,8 +110,7 @@ void ServerCluster::start_observers() {
       script->attach(*this, scenario());
       script->use(commands_);
       script->ask_seldom_unless([this](NodeId node) { return is_awaited(node); });
-      if (const auto& first = scenario().workloads.front(); first.kind == harness::kOwnWorkload)
-        script_clients_.own_calls = script->generate(first, random().seed());
+      if (!is_in_shared_boot_) start_generator();
       return script;
     });
   });
@@ -131,6 +132,7 @@ void ServerCluster::start_everything() {
     sim::vitals->waits_for_children = true;
     sim::vitals->event_time_max = seconds(120);  // the supervisor finds hangs sooner
   }
+  if (scenario().on_hosts().shares_boot) begin_shared_boot();
   if (const Status opened = open_hosts(); !opened)
     return fail(programs::failure_of("the server", {"cannot-start", opened.error().detail}, ""));
   start_observers();
@@ -257,6 +259,7 @@ std::unique_ptr<hosts::Process> ServerCluster::execute(NodeId node, const std::s
                              script_->variables_of(node));
   hosts::Launch launch = launch_of(node, command);
   launch.name = "exec";
+  launch.role = supervisor::Role::kClient;
   launch.on_log = std::move(take_output);
   return commands_->host(node).launch(std::move(launch));
 }

@@ -134,6 +134,7 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
 
  private:
   static constexpr const char* kLogFolder = "nodes";
+  static constexpr std::uint64_t kSeedOfPreflight = 0;
   using Phase = harness::ScriptRun::Phase;
   struct NodeState {
     std::unique_ptr<harness::Command> server;
@@ -203,11 +204,19 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   // server_records.cc
   void take_record(NodeId host, std::string_view line);
 
-  std::vector<harness::CommandFolder> command_folders() const;
+  std::vector<harness::CommandFolder> command_folders(const hosts::RootOf& root_of) const;
+  Result<harness::TestTemplates> find_templates();
   void declare_commands(const harness::TestTemplates& templates);
   void prepare_commands();
 
+  // server_boot.cc
+  void begin_shared_boot();
+  void park_boot();
+  void end_boot();
+  void start_generator();
+
   void begin_run();
+  void follow_logs();
   void watch();
   bool is_awaited(NodeId node) const;
 
@@ -241,6 +250,8 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   std::optional<std::int64_t> calls_ = 0;  // since the last of those; none after the end
   std::optional<sim::DiskState> crashed_;  // as that point has left it
   mutable std::string crash_json_;         // set by the verdict
+  bool is_in_shared_boot_ = false;
+  bool were_ready_ = false;
   bool is_interrupted_ = false;
   std::optional<programs::Failure> failure_;
 };

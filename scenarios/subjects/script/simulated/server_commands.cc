@@ -8,6 +8,7 @@
 #include "scenarios/subjects/script/simulated/command_reasons.h"
 #include "scenarios/subjects/script/simulated/server_cluster.h"
 #include "scenarios/workload/timetable.h"
+#include "sim/linux/hosts/recall.h"
 #include "sim/simulated_code.h"
 
 namespace plumbline::servers {
@@ -16,12 +17,13 @@ bool ServerCluster::has_test_commands() const {
   return has_script_clients() && scenario().workloads.front().kind == scenarios::kCommandsWorkload;
 }
 
-std::vector<harness::CommandFolder> ServerCluster::command_folders() const {
+std::vector<harness::CommandFolder> ServerCluster::command_folders(
+    const hosts::RootOf& root_of) const {
   std::vector<harness::CommandFolder> folders;
   const auto add = [&](std::optional<NodeId> host, const std::string& declared) {
     const std::filesystem::path here = std::filesystem::path(file().path()).parent_path();
     folders.push_back({host, host ? " on " + scenario().node_name(host->value) : "",
-                       commands_->hosts().root_of(host.value_or(kScriptNode)),
+                       root_of(host.value_or(kScriptNode)),
                        declared.empty() ? harness::kTemplatesFolder : (here / declared).string(),
                        !declared.empty()});
   };
@@ -44,13 +46,34 @@ void ServerCluster::declare_commands(const harness::TestTemplates& templates) {
   }
 }
 
-void ServerCluster::prepare_commands() {
-  const auto find = [this] {
-    const sim::OutsideScope outside;
-    Result<harness::TestTemplates> found = harness::find_templates(command_folders());
-    if (found) declare_commands(*found);
-    return found;
+Result<harness::TestTemplates> ServerCluster::find_templates() {
+  struct Template {
+    std::string name;
+    std::vector<harness::TestCommand> commands;
   };
+  struct Found {
+    std::string mistake = {};
+    std::vector<Template> templates = {};
+  };
+  Found found =
+      hosts::recall(commands_->hosts(), "templates", [this](const hosts::RootOf& root_of) {
+        const Result<harness::TestTemplates> all =
+            harness::find_templates(command_folders(root_of));
+        if (!all) return Found{all.error().detail};
+        Found listed;
+        for (const auto& [name, commands] : all->by_name)
+          listed.templates.push_back({name, commands});
+        return listed;
+      });
+  if (!found.mistake.empty()) return Error{Errc::kInvalid, found.mistake};
+  harness::TestTemplates templates;
+  for (Template& one : found.templates) templates.by_name[one.name] = std::move(one.commands);
+  declare_commands(templates);
+  return templates;
+}
+
+void ServerCluster::prepare_commands() {
+  const auto find = std::bind_front(&ServerCluster::find_templates, this);
   const auto program_of = [this](const harness::TestCommand& command, const std::string& log) {
     harness::ChildOptions program =
         command.host ? file().program_on(server_->addresses, *command.host, {command.path})

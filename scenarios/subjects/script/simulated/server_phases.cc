@@ -8,6 +8,7 @@
 #include "scenarios/processes/launch/host_paths.h"
 #include "scenarios/subjects/script/script_phases.h"
 #include "scenarios/subjects/script/simulated/server_cluster.h"
+#include "sim/linux/hosts/recall.h"
 #include "sim/simulated_code.h"
 #include "sim/vitals.h"
 
@@ -21,9 +22,10 @@ constexpr Duration kWatchEvery = milliseconds(50);
 // The service of Antithesis would declare the assertions of the code there.
 constexpr const char* kCatalogFolder = "/opt/antithesis/catalog";
 
-bool has_code_for_catalog(const std::string& root) {
-  const sim::OutsideScope outside;
-  return harness::open_on_host(root, kCatalogFolder, O_PATH).get() >= 0;
+bool has_code_for_catalog(hosts::Hosts& hosts, NodeId node) {
+  return hosts::recall(hosts, kCatalogFolder, [&](const hosts::RootOf& root_of) {
+    return harness::open_on_host(root_of(node), kCatalogFolder, O_PATH).get() >= 0;
+  });
 }
 
 }  // namespace
@@ -55,7 +57,7 @@ Status ServerCluster::run_preflight() {
 void ServerCluster::begin_run() {
   const auto start_clients = [this] {
     for (const NodeId node : nodes()) {
-      if (has_code_for_catalog(commands_->hosts().root_of(node)))
+      if (has_code_for_catalog(commands_->hosts(), node))
         tally_.expect_catalog(simulation().name(node), std::string("has ") + kCatalogFolder);
     }
     for (const scenarios::ClientSlot& slot : clients())
@@ -67,7 +69,7 @@ void ServerCluster::begin_run() {
       fault_periods(), kLogFolder, file().declared().start_within, start_clients, end_faults_,
       [this](NodeId node) { return disk_was_damaged(node); },
       [this](std::size_t period) { return encounters_->count(period) > 0; }, store_observer_,
-      [this] { return encounters_->describe(); }});
+      [this] { return encounters_->describe(); }, [this] { end_boot(); }});
   run_->lead(*nemesis_);
   encounters_.emplace(
       *this, nemesis_->torment(),
@@ -80,18 +82,28 @@ void ServerCluster::begin_run() {
           .on_lost_write = [this](NodeId node) { run_->note_damage(node); }});
 }
 
-void ServerCluster::watch() {
-  is_interrupted_ = sim::vitals != nullptr && sim::vitals->is_interrupted;
-  if (is_interrupted_) return simulation().abort_run("an interrupt");
+void ServerCluster::follow_logs() {
   for (auto& [node, state] : nodes_state_) {
-    if (!simulation().is_up(node)) continue;
-    launch_if_due(node);
+    if (!simulation().is_up(node) || file().declared().logs.empty()) continue;
     state.logs.follow(commands_->hosts().root_of(node), node, file().declared().logs,
                       [this, host = node](const std::string& name, const std::string& bytes) {
                         const std::string own = file().name_of(host) + name.substr(name.find('.'));
                         commands_->add_output(host, kLogFolder + ("/" + own) + ".log", bytes);
                       });
   }
+}
+
+void ServerCluster::watch() {
+  is_interrupted_ = sim::vitals != nullptr && sim::vitals->is_interrupted;
+  if (is_interrupted_) return simulation().abort_run("an interrupt");
+  for (const NodeId node : nodes()) {
+    if (simulation().is_up(node)) launch_if_due(node);
+  }
+  if (!is_in_shared_boot_) follow_logs();
+  // Some runs of test commands begin here, and others when the setup is reported.
+  if (has_test_commands() && run_->phase() == Phase::kStart && script_->has_recovered() &&
+      !std::exchange(were_ready_, true))
+    park_boot();
   if (crash_run_) watch_crash_points();
   const Phase before = run_->phase();
   run_->step();
@@ -103,6 +115,7 @@ void ServerCluster::watch() {
 }
 
 void ServerCluster::at_end() {
+  if (run_ && is_in_shared_boot_) follow_logs();
   if (run_) run_->stop();
 }
 

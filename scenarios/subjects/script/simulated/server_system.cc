@@ -196,6 +196,7 @@ class Preparations {
     plain.clock = {0, 0};
     plain.program = given.program;
     plain.program->server->crash.reset();
+    plain.program->server->shares_boot = false;
     const scenarios::WorkloadSpec& first = given.workloads.front();
     plain.workloads = {{.kind = first.kind,
                         .clients = has_script_clients(given) ? nodes : 0,

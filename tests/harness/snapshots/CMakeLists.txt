@@ -1,0 +1,1 @@
+plumbline_script(snapshots PROGRAMS CASES Forks Campaigns Long)

@@ -1,0 +1,136 @@
+"""Forks change no result, and leave nothing behind: snapshots_test.py PROGRAMS [CLASS].
+
+Long prints for each server at how many moments no fork was possible."""
+
+import collections
+import ctypes
+import json
+import os
+import pathlib
+import re
+import shutil
+import sys
+import unittest
+
+from support import ROOT, Place, given, main, until
+from support.containers import require_hosts
+
+HERE = pathlib.Path(__file__).resolve().parent
+SERVERS = ROOT / "examples/servers"
+TOY = f"--server={SERVERS}/toy/server.sh", "--workload=set", "--nodes=1"
+IN_NODE = "--server=node.sh", "--workload=set", "--nodes=1"
+FAULTS = "--faults=partition,kill,pause"
+PR_SET_CHILD_SUBREAPER = 36
+
+
+def setUpModule():
+    require_hosts(given.programs / "plumbline")
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.place = self.enterContext(Place())
+        node = shutil.which("node")
+        self.place.environment["PATH"] = f"{os.path.dirname(sys.executable)}:/usr/bin:/bin"
+        shutil.copy(HERE / "server.js", self.place.path)
+        shutil.copy(SERVERS / "toy/client.py", self.place.path)
+        (self.place.path / "node.sh").write_text(
+            (SERVERS / "toy/server.sh").read_text("utf-8")
+            + f'start() {{ exec {node} "$HERE/server.js"; }}\n', "utf-8")
+
+    def results(self):
+        file = self.place.path / "out/results.jsonl"
+        lines = file.read_text("utf-8").split("\n")[:-1] if file.exists() else []
+        return [one for one in map(json.loads, lines) if one["type"] == "seed"]
+
+    def run_with(self, forks, *words):
+        """Returns the outcome of each run, and the output."""
+        shutil.rmtree(self.place.path / "out", ignore_errors=True)
+        self.place.environment.pop("PLUMBLINE_FORKS", None)
+        self.place.environment.update({} if forks is None else {"PLUMBLINE_FORKS": str(forks)})
+        ran = self.place.plumbline(*words, "--jobs=1")
+        told = ran.stdout + ran.stderr
+        self.assertEqual(ran.returncode, 0, told)
+        return [(one["seed"], one["trace_hash"], one["events"]) for one in self.results()], told
+
+    def compare_forks(self, least, *words):
+        """Returns the number of moments by their obstacles, with "" for a fork."""
+        words = "sim", *words, "--seeds=1", "--check-determinism=0"
+        plain, _ = self.run_with(0, *words)
+        every = plain[0][2] // (2 * least)
+        while True:
+            forked, told = self.run_with(every, *words)
+            self.assertEqual(forked, plain)
+            self.assertNotIn("in its fork", told)
+            moments = collections.Counter()
+            for count, obstacle in re.findall(
+                    r"^PLUMBLINE_FORKS: (\d+) (?:forks|times no fork: (.*))", told, re.M):
+                moments[obstacle] += int(count)
+            if moments[""] >= least:
+                return moments
+            self.assertGreater(every, 1, moments)
+            every //= 2
+
+
+class Forks(Case):
+    def test_of_a_server_in_python(self):
+        self.compare_forks(8, *TOY, FAULTS, "--time=2", "--clients=2")
+
+    def test_of_a_server_in_node(self):
+        self.compare_forks(8, *IN_NODE, FAULTS, "--time=2", "--clients=1")
+
+
+class Campaigns(Case):
+    WORK = ("crash", "--setup=echo 0 >$DATA/file", "--check=read n <$DATA/file && [ $n -ge 0 ]",
+            "--run=cd $DATA; for n in 1 2; do echo $n >new; sync new; mv new file; done")
+
+    def test_seeds_that_share_a_boot_have_the_runs_of_seeds_that_do_not(self):
+        words = "sim", *TOY, FAULTS, "--time=2", "--clients=2", "--seeds=4", "--check-determinism=0"
+        shared, told = self.run_with(None, *words)
+        self.assertEqual(shared, self.run_with(0, *words)[0])
+        self.assertEqual(len({trace for _, trace, _ in shared}), 4)
+        total, *parts = map(float, re.search(
+            r"CPU time: (\S+) s \(servers (\S+) s, clients (\S+) s, probes (\S+) s, "
+            r"Plumbline (\S+) s\)", told).groups())
+        self.assertAlmostEqual(total, sum(parts), delta=0.3)
+
+    def test_a_parked_check_has_the_runs_of_one_that_starts_anew(self):
+        self.assertEqual(self.run_with(None, *self.WORK)[0], self.run_with(0, *self.WORK)[0])
+
+    def test_a_killed_campaign_leaves_no_process(self):
+        self.assertEqual(ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0)
+        campaign = self.place.spawn(self.place.programs / "plumbline", "sim", *TOY, FAULTS,
+                                    "--time=1", "--seeds=100000", "--out=out", "--progress=none")
+        until(self.results)
+        campaign.kill()
+        campaign.wait()
+
+        def has_no_child():
+            try:
+                while os.waitpid(-1, os.WNOHANG)[0] != 0:
+                    pass
+            except ChildProcessError:
+                return True
+            return False
+
+        until(has_no_child, lambda: "a process of the campaign lives on")
+
+
+class Long(Case):
+    def test_100_forks_of_each_server(self):
+        servers = {"C": (f"--server={SERVERS}/redis.sh", "--workload=set"),
+                   "Go": (f"--server={SERVERS}/etcd.sh",),
+                   "Java": (f"--server={SERVERS}/zookeeper.sh",),
+                   "Python": TOY, "Node": IN_NODE,
+                   "PostgreSQL": (f"--server={SERVERS}/postgres.sh", "--workload=list-append",
+                                  "--nodes=1")}
+        for name, words in servers.items():
+            if re.search(os.environ.get("ONLY", ""), name):
+                with self.subTest(name):
+                    moments = self.compare_forks(100, *words, FAULTS, "--time=5")
+                    print(f"{name}: {moments.pop('')} forks; none at {moments.total()} moments:",
+                          dict(moments), flush=True)
+
+
+if __name__ == "__main__":
+    main("programs")

@@ -52,7 +52,8 @@ scenarios::ProgramSpec server_program(const ServerArguments& given) {
   if (!given.level.empty()) program.levels = {given.level};
   program.server = {.is_launched = !given.launch.empty(),
                     .may_lose_writes = given.may_lose_writes,
-                    .is_compose = !given.script.empty() && compose::is_compose_file(given.script)};
+                    .is_compose = !given.script.empty() && compose::is_compose_file(given.script),
+                    .poll_interval_ms = 0};
   return program;
 }
 

@@ -215,5 +215,54 @@ class Failures(Commands):
         self.assertIn("paralel_driver_b never runs", self.sim(self.script(), *CALM, code=USAGE))
 
 
+class Questions(Commands):
+    """When ready() and leader() are called. `between A B` holds between those simulated seconds."""
+
+    def run_with(self, ready, leader, *faults, seconds, code=PASSED):
+        self.write(anytime_a="sleep 2")
+        script = self.script(f"""TEST_COMMANDS=t
+between() {{ t=$(($(date +%s) % 3600)); [ $t -ge $1 ] && [ $t -lt $2 ]; }}
+ready() {{ /bin/true ready; {ready}; }}
+leader() {{ /bin/true leader; {leader}; }}""")
+        self.sim(script, self.scenario(*faults, nodes=3, seconds=seconds), code=code)
+        return self.results()[-1]
+
+    def count_calls(self, scenario):
+        (self.place.path / "counted.json").write_text(json.dumps(scenario), "utf-8")
+        calls = self.tool("replay", "--seed=1", "--scenario=counted.json", "--strace=script",
+                          "--from=0s", "--grep=execve", code=PASSED)
+        return [calls.count(f'"/bin/true", "{name}"') for name in ("ready", "leader")]
+
+    def test_failovers_without_a_fault_are_counted(self):
+        result = self.run_with(":", "if between 7 14; then [ $NODE = 2 ]; else [ $NODE = 1 ]; fi",
+                               seconds=24)
+        self.assertIn("2 failovers", result["sentence"])
+
+    def test_a_scenario_without_an_interval_has_more_calls(self):
+        self.run_with(":", "[ $NODE = 1 ]", fault("pause", 1, nodes=[2]), seconds=16)
+        scenario = json.loads((self.place.path / "out/s-s.json").read_text("utf-8"))
+        ready, leader = self.count_calls(scenario)
+        del scenario["program"]["server"]["poll_interval_ms"]
+        polled_ready, polled_leader = self.count_calls(scenario)
+        self.assertLess(ready, polled_ready * 2 / 3)
+        self.assertLess(leader, polled_leader * 3 / 4)
+
+    def test_a_successor_counts_although_a_paused_leader_does_not_know_of_it(self):
+        result = self.run_with(":", "[ $NODE = 1 ] || { [ $NODE = 2 ] && between 2 9; }",
+                               fault("pause", 1, 9), seconds=11)
+        self.assertRegex(result["sentence"], "[12] failover")
+
+    def test_a_node_that_stops_being_ready_without_a_fault_fails_the_run(self):
+        result = self.run_with("[ $NODE != 2 ] || between 0 2", "[ $NODE = 1 ]", seconds=8,
+                               code=VIOLATION)
+        self.assertIn("n2 is not ready", result["sentence"])
+
+    def test_a_long_wait_for_a_node_does_not_slow_down_the_later_ones(self):
+        pauses = [fault("pause", at, 0.1, await_recovery_ms=30_000) for at in range(1, 8)]
+        result = self.run_with("[ $NODE != 2 ] || ! between 1 15", "[ $NODE = 1 ]", *pauses,
+                               seconds=8)
+        self.assertLess(result["virtual_ms"], 32_000)
+
+
 if __name__ == "__main__":
     main("programs")

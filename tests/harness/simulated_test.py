@@ -95,9 +95,10 @@ class Faults(Simulated):
     def test_a_correct_server_passes_and_repeats(self):
         kinds = ("partition,delay,reset-connections,kill,terminate,pause,power-loss-all,clock-step,"
                  "disk-slow,client-pause")
-        # The toy itself reads no wall clock, and keeps no connection open.
+        # The toy itself reads no wall clock, keeps no connection open, and syncs seldom.
         meets = ("start() { python3 -c 'import os, socket, time\n"
-                 "while not time.sleep(0.5):\n"
+                 "while not time.sleep(0.1):\n"
+                 "    with open(\"busy\", \"a\") as busy: busy.write(\"x\"), os.fsync(busy)\n"
                  "    held = socket.socket()\n"
                  "    held.connect_ex((os.environ[\"HOSTS\"].split()[0], 7000)), time.time()' &\n"
                  '  exec python3 "$HERE/toy_server.py"; }')

@@ -21,6 +21,12 @@ class Leaders {
   void begin();
 
   bool leads(NodeId node) const { return leading_.contains(node); }
+  // It has led, and was neither seen to go on nor to follow another node.
+  bool is_silent(NodeId node) const { return holders_.contains(node) && !leads(node); }
+  // The node that leads, if no other one does or has a shard.
+  std::optional<NodeId> sole() const {
+    return leading_.size() == 1 && !has_shards_ ? current() : std::nullopt;
+  }
   bool was_any_seen() const { return !holders_.empty(); }
   // How often a node has taken over.
   std::uint64_t failovers() const { return failovers_; }

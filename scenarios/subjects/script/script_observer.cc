@@ -9,7 +9,7 @@ namespace plumbline::harness {
 namespace {
 
 constexpr Duration kAskServerEvery = milliseconds(500);
-constexpr Duration kAskSeldomEvery = seconds(5);
+constexpr Questions kBoth = {.ready = true, .leader = true};
 // A script may try a command, and fall back on another one that has to wait for the server.
 constexpr Duration kMissingCommandFor = seconds(8);
 constexpr int kCommandNotFound = 127;
@@ -157,15 +157,25 @@ std::optional<bool> ScriptObserver::run(Yield& yield, NodeId node, const std::st
 }
 
 // The longer a wait lasts, the less a late answer matters.
-void ScriptObserver::await_next_round(Yield& yield, NodeId node, Instant& awaited_since) {
-  if (!is_awaited_) return pause(yield, kAskServerEvery);
-  const Instant now = world_.clock.now();
-  pause(yield, std::clamp((now - awaited_since) / 3, kAskServerEvery, kAskSeldomEvery));
-  while (!is_awaited_(node)) {
-    awaited_since = world_.clock.now();
-    if (awaited_since >= now + kAskSeldomEvery) return;
-    pause(yield, kAskServerEvery / 10);
+Questions ScriptObserver::await_next_round(Yield& yield, NodeId node, Instant& awaited_since) {
+  if (!needed_) {
+    pause(yield, kAskServerEvery);
+    return kBoth;
   }
+  const Instant now = world_.clock.now();
+  // Otherwise a long pause would always end in the next wait, and so stay long.
+  if (!polls() && !needed_(node).any()) awaited_since = now;
+  pause(yield, std::clamp((now - awaited_since) / 3, kAskServerEvery, kAnswerHoldsFor));
+  for (;; pause(yield, kAskServerEvery / 10)) {
+    if (const Questions needed = needed_(node); needed.any()) return needed;
+    awaited_since = world_.clock.now();
+    if (polls() && awaited_since >= now + poll_interval_) return kBoth;
+  }
+}
+
+void ScriptObserver::expire_answers(TrueTime calm, bool is_read) {
+  if (!is_read) unread_at_ = cluster_->now();
+  expired_before_ = std::max(calm, unread_at_ - kAnswerHoldsFor);
 }
 
 // The first checks of a container have Docker's pace. An earlier one might reach a server that an
@@ -188,23 +198,25 @@ bool ScriptObserver::asks_ready(Yield& yield, NodeId node) {
 void ScriptObserver::observe(Yield& yield, NodeId node) {
   const Duration limit = file_.declared().answer_within;
   Instant awaited_since = began_;
-  for (Seen& seen = seen_[node];; await_next_round(yield, node, awaited_since)) {
+  Questions asks = kBoth;
+  for (Seen& seen = seen_[node];; asks = await_next_round(yield, node, awaited_since)) {
     const bool was_member = is_member(node);
     const std::uint64_t starts = seen.starts;
     const TrueTime asked = cluster_ != nullptr ? cluster_->now() : TrueTime();
-    const bool is_ready = asks_ready(yield, node);
+    const bool is_ready = asks.ready && asks_ready(yield, node);
     const bool is_up = cluster_ == nullptr || cluster_->nodes().empty() || cluster_->is_up(node);
+    const bool may_lead = file_.knows_leader() && is_up && (is_ready || seen.was_ready);
     std::optional<bool> leads;
-    if (file_.knows_leader() && is_up && (is_ready || seen.was_ready))
-      leads = run(yield, node, "leader", limit);
+    if (asks.leader && may_lead) leads = run(yield, node, "leader", limit);
     if (starts != seen.starts) continue;  // the answers may be of its former process
     if (leads == true) {
       leaders_.note_leader(node);
-    } else {
+    } else if (asks.leader) {
       leaders_.note_silence(node);
     }
     if (leads == false && is_ready) leaders_.note_follower(node);
-    seen = {is_ready, asked, starts, is_ready || seen.was_ready};
+    if (asks.leader && may_lead) seen.asked_leader = asked;
+    if (asks.ready) seen = {is_ready, asked, starts, is_ready || seen.was_ready, seen.asked_leader};
     if (is_ready && was_member && is_member(node) && joining_.erase(node) > 0) moving_.erase(node);
   }
 }
@@ -231,7 +243,7 @@ void ScriptObserver::set_up_cluster(Yield& yield) {
 
 bool ScriptObserver::has_recovered() const {
   return is_set_up_ && !change_ && std::ranges::all_of(seen_, [this](const auto& one) {
-           return one.second.is_ready || !is_member(one.first);
+           return is_still_ready(one.first) || !is_member(one.first);
          });
 }
 

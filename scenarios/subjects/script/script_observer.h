@@ -20,19 +20,34 @@ std::vector<std::string> member_variables(const std::vector<scenarios::Server>& 
                                           NodeId node, bool joins = false,
                                           std::size_t restarts = 0);
 
+// Which of ready() and leader() are to be called for a node.
+struct Questions {
+  bool ready = false;
+  bool leader = false;
+
+  bool any() const { return ready || leader; }
+};
+
 // Runs the functions of a script that belong beside the clients: ready, leader, setup_cluster, and
 // those that change the members. The last output of each is in `folder`, as n1.ready for example.
 class ScriptObserver final : public scenarios::GroupObserver {
  public:
+  // While an answer is needed, it is renewed at least so often.
+  static constexpr Duration kAnswerHoldsFor = seconds(5);
+
   ScriptObserver(World& world, ServerFile file, const std::vector<scenarios::Server>& servers,
                  std::string folder);
 
   // Comes before its tasks run.
   void use(std::shared_ptr<Commands> commands) { commands_ = std::move(commands); }
-  // Where each call is costly: a node is asked seldom, unless `is_awaited` holds for it.
-  void ask_seldom_unless(std::function<bool(NodeId)> is_awaited) {
-    is_awaited_ = std::move(is_awaited);
-  }
+  // Where each call is costly: a node gets the `needed` questions, and both once in each interval.
+  void ask_when(std::function<Questions(NodeId)> needed) { needed_ = std::move(needed); }
+  // With zero, it gets only the former.
+  void set_poll_interval(Duration interval) { poll_interval_ = interval; }
+  bool polls() const { return poll_interval_.ns > 0; }
+  // For a run that does not poll; call it at each step. From now on, is_still_ready() needs an answer
+  // from `calm` on, which was not old when `is_read` last began to hold.
+  void expire_answers(TrueTime calm, bool is_read);
   // Starts the script's generator.
   std::shared_ptr<OwnCalls> generate(const scenarios::WorkloadSpec& workload, std::uint64_t seed);
   // The script's check, with the commands of own_check.h for that folder.
@@ -55,6 +70,12 @@ class ScriptObserver final : public scenarios::GroupObserver {
   bool is_ready_since(NodeId node, TrueTime time) const {
     return is_ready(node) && seen_.at(node).asked >= time;
   }
+  bool is_still_ready(NodeId node) const { return is_ready_since(node, expired_before_); }
+  // Since its start, or since setup_cluster().
+  bool was_ready(NodeId node) const { return seen_.at(node).was_ready; }
+  // When the latest calls since then have begun; zero if there were none.
+  TrueTime asked_ready(NodeId node) const { return seen_.at(node).asked; }
+  TrueTime asked_leader(NodeId node) const { return seen_.at(node).asked_leader; }
   bool leads(NodeId node) const { return leaders_.leads(node); }
   const Leaders& leaders() const { return leaders_; }
   void count_failovers_anew() { leaders_.begin(); }
@@ -107,11 +128,12 @@ class ScriptObserver final : public scenarios::GroupObserver {
     TrueTime asked = {};
     std::uint64_t starts = 0;
     bool was_ready = false;  // since the last of them
+    TrueTime asked_leader = {};
   };
 
   void observe(Yield& yield, NodeId node);
   bool asks_ready(Yield& yield, NodeId node);
-  void await_next_round(Yield& yield, NodeId node, Instant& awaited_since);
+  Questions await_next_round(Yield& yield, NodeId node, Instant& awaited_since);
   void set_up_cluster(Yield& yield);
   // Nothing if the function has not ended in time.
   std::optional<bool> run(Yield& yield, NodeId node, const std::string& function, Duration limit);
@@ -130,7 +152,10 @@ class ScriptObserver final : public scenarios::GroupObserver {
   scenarios::Cluster* cluster_ = nullptr;
   std::shared_ptr<Commands> commands_ = real_commands();
   std::map<NodeId, Seen> seen_;
-  std::function<bool(NodeId)> is_awaited_;
+  std::function<Questions(NodeId)> needed_;
+  Duration poll_interval_ = kAnswerHoldsFor;
+  TrueTime expired_before_;
+  TrueTime unread_at_;
   Leaders leaders_;
   std::optional<std::uint64_t> failovers_before_fault_;
   std::multiset<NodeId> restarts_;

@@ -317,7 +317,9 @@ bool ScriptRun::may_begin(const scenarios::Fault& fault) const {
     return false;
   const std::set<NodeId> lost = lost_nodes();
   for (const scenarios::Server& one : world_.servers) {
-    if (!lost.contains(one.node) && !script_.is_ready_since(one.node, since)) return false;
+    const bool is_ready =
+        script_.is_ready_since(one.node, since) && script_.is_still_ready(one.node);
+    if (!is_ready && !lost.contains(one.node)) return false;
   }
   if (tests() != nullptr) return since <= now() - kServedFor;
   return !lost.empty() || has_served(world_.recorder.history(), since, now() - kServedFor);
@@ -335,7 +337,7 @@ void ScriptRun::follow_ending() {
   stages_.awaits_nodes = is_curing() || script_.members().changing;
   for (const auto& [node, state] : nodes_) {
     if (!script_.is_member(node)) absent.insert(node);
-    if (!absent.contains(node) && !script_.is_ready(node)) stages_.awaits_nodes = true;
+    if (!absent.contains(node) && !script_.is_still_ready(node)) stages_.awaits_nodes = true;
   }
   stages_.absent = std::move(absent);
   if (tests() != nullptr && phase_ == Phase::kEnding)

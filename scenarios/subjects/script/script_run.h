@@ -112,6 +112,8 @@ class ScriptRun {
   std::set<NodeId> lost_nodes() const;
   // Whether no node with damaged files refuses its clients at the moment.
   bool do_damaged_nodes_serve() const;
+  // Whether the node may refuse its clients, so that each step looks at its readiness.
+  bool is_suspect(NodeId node) const { return is_damaged(node) || nodes_.at(node).had_io_error; }
 
   // -- script_verdict.cc
   // The periods of the faults. Those have struck that are known to have reached the server.

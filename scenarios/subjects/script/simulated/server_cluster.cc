@@ -109,7 +109,7 @@ void ServerCluster::start_observers() {
       script_ = script.get();
       script->attach(*this, scenario());
       script->use(commands_);
-      script->ask_seldom_unless([this](NodeId node) { return is_awaited(node); });
+      script->ask_when([this](NodeId node) { return questions_for(node); });
       if (!is_in_shared_boot_) start_generator();
       return script;
     });

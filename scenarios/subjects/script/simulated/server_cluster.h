@@ -218,7 +218,9 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   void begin_run();
   void follow_logs();
   void watch();
-  bool is_awaited(NodeId node) const;
+  bool is_leader_awaited() const;
+  bool is_readiness_read() const;
+  harness::Questions questions_for(NodeId node) const;
 
   void judge(scenarios::RunResult& result) const;
   Result<harness::ProcessEnd> run_own_check(const scenarios::TemporaryFolder& folder,

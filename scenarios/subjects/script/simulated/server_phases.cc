@@ -28,6 +28,22 @@ bool has_code_for_catalog(hosts::Hosts& hosts, NodeId node) {
   });
 }
 
+// Whether a fault after `since` may have let another node take over without the knowledge of the
+// leader. A custom fault may do anything.
+bool may_hide_successor(const std::vector<scenarios::FaultPeriod>& periods, TrueTime since,
+                        NodeId leader) {
+  using enum scenarios::FaultFamily;
+  return std::ranges::any_of(periods, [&](const scenarios::FaultPeriod& period) {
+    const Fault& fault = period.fault;
+    const scenarios::FaultShape& shape = shape_of(fault.kind);
+    const bool is_local = shape.targets == scenarios::Targets::kNodes &&
+                          (shape.family == kProcess || shape.family == kDisk) &&
+                          fault.kind != FaultKind::kOwn && fault.kind != FaultKind::kZoneOutage;
+    return period.ended > since && fault.kind != FaultKind::kPreempt &&
+           (!is_local || std::ranges::contains(fault.nodes, leader.value));
+  });
+}
+
 }  // namespace
 
 bool ServerCluster::take_over_phases(scenarios::Nemesis& nemesis,
@@ -105,9 +121,15 @@ void ServerCluster::watch() {
       !std::exchange(were_ready_, true))
     park_boot();
   if (crash_run_) watch_crash_points();
+  if (!script_->polls())
+    script_->expire_answers(harness::calm_since(fault_periods()), is_readiness_read());
   const Phase before = run_->phase();
   run_->step();
-  if (before != Phase::kFaults && run_->phase() == Phase::kFaults) simulation().tell(kFaultsBegin);
+  if (before != Phase::kFaults && run_->phase() == Phase::kFaults) {
+    simulation().tell(kFaultsBegin);
+    if (const auto ms = scenario().on_hosts().poll_interval_ms)
+      script_->set_poll_interval(milliseconds(*ms));
+  }
   if (run_->must_stop())
     return simulation().abort_run(failure() ? failure()->property
                                             : "the time for the final phase is up");
@@ -119,20 +141,65 @@ void ServerCluster::at_end() {
   if (run_) run_->stop();
 }
 
-// Whether the run waits for news of this node.
-bool ServerCluster::is_awaited(NodeId node) const {
-  if (!is_up(node)) return false;
-  if (run_->phase() < Phase::kFaults)
-    return !script_->is_ready(node) || (file().knows_leader() && !leader());
+bool ServerCluster::is_leader_awaited() const {
+  if (!file().knows_leader()) return false;
+  if (run_->phase() < Phase::kFaults) return !leader();
   const auto wait = nemesis_->waits_for();
   const bool hunts = std::ranges::any_of(fault_periods(), [](const auto& period) {
     return period.fault.kind == FaultKind::kLeaderHunt && period.ended == TrueTime::never();
   });
-  if (file().knows_leader() &&
-      (hunts || wait == scenarios::Nemesis::Wait::kFailover || (wait && !leader())))
-    return true;
-  const TrueTime since = harness::calm_since(fault_periods());
-  return script_->is_joining(node) || (since <= now() && !script_->is_ready_since(node, since));
+  return hunts || wait == scenarios::Nemesis::Wait::kFailover || (wait && !leader());
+}
+
+// Whether a fault or the final phase depends on the readiness of all nodes at this moment.
+bool ServerCluster::is_readiness_read() const {
+  const auto is_mistake = [](const Fault& fault) {
+    return family_of(fault.kind) == scenarios::FaultFamily::kOperator;
+  };
+  const auto strikes_in_service = [](const WaitingCrash& one) { return one.fault.only.empty(); };
+  return run_->phase() > Phase::kFaults || std::ranges::any_of(scenario().faults, is_mistake) ||
+         (harness::calm_since(fault_periods()) <= now() &&
+          (nemesis_->waits_for() == scenarios::Nemesis::Wait::kRecovery ||
+           std::ranges::any_of(waiting_crashes_, strikes_in_service)));
+}
+
+// The success of a client cannot stand for ready(), which may demand more: a replica that has lost
+// its primary still serves reads.
+harness::Questions ServerCluster::questions_for(NodeId node) const {
+  const TrueTime calm = harness::calm_since(fault_periods());
+  const bool is_calm = calm <= now();
+  const bool awaits_leader = is_up(node) && is_leader_awaited();
+  const bool joins = is_up(node) && script_->is_joining(node);
+  if (script_->polls()) {
+    const bool is_late = run_->phase() < Phase::kFaults
+                             ? !script_->is_ready(node)
+                             : is_calm && !script_->is_ready_since(node, calm);
+    const bool is_awaited = awaits_leader || joins || (is_up(node) && is_late);
+    return {.ready = is_awaited, .leader = is_awaited};
+  }
+  const TrueTime recent = now() - harness::ScriptObserver::kAnswerHoldsFor;
+  const bool is_unready = is_up(node) && !script_->is_ready(node);
+  const bool is_read = is_unready || run_->is_suspect(node) || is_readiness_read();
+  const bool ready = joins || (awaits_leader && is_unready) ||
+                     (is_read && (script_->asked_ready(node) < recent ||
+                                  (is_calm && is_up(node) && !script_->is_still_ready(node))));
+  const harness::Leaders& leaders = script_->leaders();
+  if (!file().knows_leader() || !is_up(node))
+    return {.ready = ready, .leader = leaders.leads(node)};
+
+  // To count failovers, the leader is asked after each fault and now and then. The other nodes are
+  // asked after a start, and unless the leader would know of a successor.
+  const TrueTime asked = script_->asked_leader(node);
+  const std::optional<NodeId> sole = leaders.sole();
+  const bool may_lead = !sole || sole == node || asked == TrueTime() || leaders.is_silent(node) ||
+                        may_hide_successor(fault_periods(), asked, *sole);
+  const bool is_due = asked == TrueTime() || asked < recent || (is_calm && asked < calm);
+  // Only ready() shows whether a former leader follows, or just fails to answer.
+  if (leaders.is_silent(node) && script_->was_ready(node) &&
+      (awaits_leader || is_due || script_->asked_ready(node) < asked))
+    return {.ready = true, .leader = true};
+  return {.ready = ready,
+          .leader = (ready || script_->was_ready(node)) && (awaits_leader || (may_lead && is_due))};
 }
 
 std::optional<NodeId> ServerCluster::leader_from(NodeId node) const {

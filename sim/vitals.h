@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <string_view>
 
 #include "nodes/base/time.h"
 
@@ -40,7 +41,9 @@ struct Vitals {
   std::uint64_t records = 0;
   std::uint64_t scheduled_for_now = 0;  // events without a delay, since the time last moved
 
-  std::array<char, 24> node = {};  // the name of the node whose code runs, or empty
+  std::array<char, 24> node = {};   // the name of the node whose code runs, or empty
+  std::array<char, 120> boot = {};  // what the boot of its servers waits for, or empty
+  void set_boot(std::string_view text) { boot[text.copy(boot.data(), boot.size() - 1)] = '\0'; }
 
   // These end the process. The first is for _exit(), the second for events that stop the time.
   void (*on_exit)(int status) = nullptr;

@@ -29,8 +29,10 @@ int main(int argc, char** argv) {
   if (argc > 1 && argv[1] == plumbline::supervisor::kSuperviseHostsCommand)
     return plumbline::supervisor::supervise_hosts();
   // The standard error of `rerun` becomes part of a verdict.
-  if (plumbline::kIsQuickBuild && argc > 1 && std::string(argv[1]) != "rerun")
-    print_note("note: %s\n", plumbline::kQuickBuildNote);
+  if (argc > 1 && std::string(argv[1]) != "rerun") {
+    if (plumbline::kIsQuickBuild) print_note("note: %s\n", plumbline::kQuickBuildNote);
+    show_slow_preflights();
+  }
   // Each store, with the suites that test it when the command line names none.
   const std::vector<std::pair<System, std::vector<std::string>>> stores = {
       {map_system(), {"default"}},

@@ -8,6 +8,7 @@
 #include "scenarios/cli/help.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/run/run_directory.h"
+#include "scenarios/system/preflight_progress.h"
 
 namespace plumbline::cli {
 namespace {
@@ -75,7 +76,10 @@ void add_format_option(CLI::App& command, std::string& format) {
 
 void add_progress_option(CLI::App& command, std::string& progress) {
   command.add_option("--progress", progress, "auto, bar, plain or none")
-      ->check(CLI::IsMember({"auto", "bar", "plain", "none"}));
+      ->check(CLI::IsMember({"auto", "bar", "plain", "none"}))
+      ->each([](const std::string& style) {
+        if (style == "none") scenarios::PreflightProgress::show_on({});
+      });
 }
 
 int run(CLI::App& app, Program& program, int argc, char** argv) {

@@ -15,6 +15,9 @@
 #include "nodes/base/utf8.h"
 #include "reports/text.h"
 #include "scenarios/campaign/crashes/watchdog.h"
+#include "scenarios/run/run_result.h"
+#include "scenarios/system/preflight_progress.h"
+#include "sim/simulated_code.h"
 
 namespace plumbline::cli {
 namespace {
@@ -131,10 +134,23 @@ Exit fail_with(Exit exit, const std::string& line) {
   return exit;
 }
 
+void show_slow_preflights() {
+  const auto real_time = [] {
+    const sim::OutsideScope outside;
+    return scenarios::monotonic_time();
+  };
+  const auto print = [](TrueTime now, const std::string& text) {
+    const sim::OutsideScope outside;
+    print_errors("preflight, at " + scenarios::seconds_text(now) + " of simulated time: " + text +
+                 "\n");
+  };
+  scenarios::PreflightProgress::show_on({.real_time = real_time, .print = print});
+}
+
 bool interrupted() { return interrupts != 0; }
 
 void catch_interrupts() {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = on_interrupt;
   ::sigaction(SIGINT, &action, nullptr);
   ::sigaction(SIGTERM, &action, nullptr);

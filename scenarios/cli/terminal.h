@@ -41,6 +41,9 @@ void complain(const std::string& line);
 // The same for a command that ends because of it. Returns `exit`.
 Exit fail_with(Exit exit, const std::string& line);
 
+// From now on, a slow preflight prints its progress on standard error.
+void show_slow_preflights();
+
 // True once the user has asked to stop; a second time ends the program at once.
 bool interrupted();
 void catch_interrupts();

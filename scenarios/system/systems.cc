@@ -7,6 +7,7 @@
 #include "nodes/base/nearest.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/system/own_system.h"
+#include "scenarios/system/preflight_progress.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -141,6 +142,7 @@ Status Systems::complete(Scenario& scenario, std::string_view origin) const {
     scenario.swarm->default_kinds = ordinary_faults(*system);
   }
   for (const Option& option : system->options) scenario.options.emplace(option.name, option.value);
+  const PreflightProgress progress;
   return system->prepare_program ? system->prepare_program(scenario, origin) : Status();
 }
 

@@ -112,8 +112,10 @@ std::string Watchdog::take_progress(const sim::Vitals& vitals) {
   }
   const std::string time = seconds_text(vitals.now) + " of simulated time";
   if (vitals.timed == 0) return "has ended at " + time + ", and is being checked or repeated";
-  if (busiest.first == 0) return "is at " + time;
-  return "is at " + time + "; its busiest node is " + busiest.second + ", with " +
+  const std::string boot(vitals.boot.data(), ::strnlen(vitals.boot.data(), vitals.boot.size()));
+  const std::string state = "is at " + time + (boot.empty() ? "" : ", and " + boot);
+  if (busiest.first == 0) return state;
+  return state + "; its busiest node is " + busiest.second + ", with " +
          std::to_string(100 * busiest.first / all) + " % of the real time";
 }
 

@@ -43,8 +43,8 @@ class Watchdog {
   Duration longest_event() const { return longest_; }
   // How long the job has computed or slept. Time in which it waited for a processor is left out.
   Duration time_used() const { return whole_job_.total(); }
-  // Now and then, for a run of a program that takes long: its simulated time, and the node that has
-  // run most since the last such text. Otherwise empty.
+  // Now and then, for a run of a program that takes long: its simulated time, what its boot waits
+  // for, and the node that has run most since the last such text. Otherwise empty.
   std::string take_progress(const sim::Vitals& vitals);
 
  private:

@@ -8,6 +8,7 @@
 #include "nodes/world/log.h"
 #include "scenarios/processes/launch/host_folders.h"
 #include "scenarios/subjects/common/assertions/record.h"
+#include "scenarios/system/preflight_progress.h"
 #include "sim/linux/hosts/trial_boot.h"
 #include "sim/vitals.h"
 
@@ -174,8 +175,12 @@ Outcome run_errand(sim::Options simulated, hosts::Options options, Errand errand
   CommandHost host(simulation, std::move(options), errand.before_call != nullptr);
   simulation.add_node(kHostNode, "n1", [&](World& world) { return host.boot(world); });
   std::optional<Outcome> outcome;
+  const std::string activity = "runs the " + errand.name;
   host.begin(std::move(errand), [&](Outcome ended) { outcome = std::move(ended); });
-  simulation.run_until([&] { return outcome.has_value(); });
+  simulation.run_until([&] {
+    scenarios::PreflightProgress::note_state(simulation.now(), [&] { return activity; });
+    return outcome.has_value();
+  });
   if (inputs != nullptr && host.hosts() != nullptr) inputs->merge(host.hosts()->inputs());
   return outcome.value_or(Outcome{.stopped = {{"hang", "it has made too many calls"}}});
 }

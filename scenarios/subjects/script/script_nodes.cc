@@ -9,6 +9,7 @@
 #include "scenarios/subjects/common/failures/crash_report.h"
 #include "scenarios/subjects/script/script_phases.h"
 #include "scenarios/subjects/script/script_run.h"
+#include "scenarios/system/preflight_progress.h"
 
 namespace plumbline::harness {
 namespace {
@@ -117,6 +118,10 @@ bool ScriptRun::has_cause_to_end(NodeId node, ProcessEnd end, std::string_view l
 
 void ScriptRun::note_exit(NodeId node, ProcessEnd end, bool was_asked, std::string_view log,
                           frames::Stacks stacks) {
+  if (phase_ < Phase::kFaults) {
+    scenarios::PreflightProgress::note_event(
+        now(), file().name_of(node) + " has ended with " + end.text());
+  }
   const bool is_fatal = is_by_fatal_signal(end, stacks);
   // On SIGTERM, etcd dies of the signal, a JVM exits with 143, and NATS with 1.
   if (was_asked && !is_fatal && (!end.by_signal || end.code == SIGTERM)) return;

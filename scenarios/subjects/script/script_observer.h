@@ -45,8 +45,8 @@ class ScriptObserver final : public scenarios::GroupObserver {
   // With zero, it gets only the former.
   void set_poll_interval(Duration interval) { poll_interval_ = interval; }
   bool polls() const { return poll_interval_.ns > 0; }
-  // For a run that does not poll; call it at each step. From now on, is_still_ready() needs an answer
-  // from `calm` on, which was not old when `is_read` last began to hold.
+  // For a run that does not poll; call it at each step. From now on, is_still_ready() needs an
+  // answer from `calm` on, which was not old when `is_read` last began to hold.
   void expire_answers(TrueTime calm, bool is_read);
   // Starts the script's generator.
   std::shared_ptr<OwnCalls> generate(const scenarios::WorkloadSpec& workload, std::uint64_t seed);

@@ -210,6 +210,17 @@ void ScriptRun::step() {
   }
 }
 
+std::string ScriptRun::describe_boot() const {
+  if (script_.is_setting_up()) return "waits for setup_cluster()";
+  std::string late;
+  for (const auto& [node, state] : nodes_) {
+    if (!script_.is_ready(node)) late += (late.empty() ? "" : ", ") + file().name_of(node);
+  }
+  if (!late.empty())
+    return "waits until " + late + (late.contains(',') ? " are" : " is") + " ready";
+  return tests() != nullptr ? "waits for the test commands" : "waits for the clients";
+}
+
 // REQUIRES: the nodes are ready.
 bool ScriptRun::may_begin_preflight() {
   if (nemesis_ == nullptr) return false;

@@ -66,6 +66,8 @@ class ScriptRun {
   Phase phase() const { return phase_; }
   // When that phase has begun.
   std::optional<TrueTime> began(Phase phase) const;
+  // Before the faults: "waits until app, db are ready".
+  std::string describe_boot() const;
   // A program asks for a time without faults.
   void stop_faults(Duration time);
   bool are_faults_stopped() const { return now() < faults_stopped_until_; }

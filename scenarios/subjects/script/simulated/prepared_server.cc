@@ -22,6 +22,7 @@
 #include "scenarios/subjects/script/simulated/host_commands.h"
 #include "scenarios/subjects/script/simulated/service_hosts.h"
 #include "scenarios/subjects/script/simulated/variables.h"
+#include "scenarios/system/preflight_progress.h"
 #include "sim/linux/hosts/trial_boot.h"
 #include "sim/linux/inputs/secrets.h"
 #include "sim/linux/inputs/variables.h"
@@ -49,8 +50,11 @@ class Errands {
       running_[node] = commands->launch(node, errand, harness::Commands::Lines::kLogged);
     }
     const auto has_ended = [](const auto& one) { return one.second->ended().has_value(); };
-    simulation.run_until([&] { return std::ranges::all_of(running_, has_ended); },
-                         TrueTime{} + limit);
+    const auto have_ended = [&] {
+      scenarios::PreflightProgress::note_state(simulation.now(), [&] { return activity; });
+      return std::ranges::all_of(running_, has_ended);
+    };
+    simulation.run_until(have_ended, TrueTime{} + limit);
     if (simulation.aborted().empty()) return {};
     return Error{Errc::kUnsupported, simulation.aborted()};
   }
@@ -60,6 +64,7 @@ class Errands {
     return end && end->code == 0;
   }
 
+  std::string activity;  // for the progress of the preflight
   std::optional<HostCommands> commands;
   sim::Simulation simulation{{}};
 
@@ -81,6 +86,7 @@ Result<std::string> output_on_host(hosts::Options options, inputs::Inputs* input
   // The output has the declarations of the script, which must stay as they are.
   const inputs::Secrets secrets = std::exchange(options.secrets, {});
   Errands errands;
+  errands.activity = "reads the script";
   const Status ran = errands.run(std::move(options), {{node, errand}}, seconds(60));
   inputs::use_secrets(secrets);
   if (!ran) {
@@ -224,6 +230,7 @@ void run_setup(PreparedServer& server) {
                        harness::member_variables(server.addresses, one.node));
   }
   Errands errands;
+  errands.activity = "runs setup()";
   // Only a seed can report a failed assertion, so each then runs the setup itself.
   hosts::Options options = server.hosts;
   options.on_record = [&errands](NodeId, std::string_view line) {

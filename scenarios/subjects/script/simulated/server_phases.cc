@@ -8,6 +8,7 @@
 #include "scenarios/processes/launch/host_paths.h"
 #include "scenarios/subjects/script/script_phases.h"
 #include "scenarios/subjects/script/simulated/server_cluster.h"
+#include "scenarios/system/preflight_progress.h"
 #include "sim/linux/hosts/recall.h"
 #include "sim/simulated_code.h"
 #include "sim/vitals.h"
@@ -129,6 +130,12 @@ void ServerCluster::watch() {
     simulation().tell(kFaultsBegin);
     if (const auto ms = scenario().on_hosts().poll_interval_ms)
       script_->set_poll_interval(milliseconds(*ms));
+  }
+  const std::string boot = run_->phase() < Phase::kFaults ? run_->describe_boot() : "";
+  if (sim::vitals != nullptr) sim::vitals->set_boot(boot);
+  if (!boot.empty() || crash_run_) {
+    scenarios::PreflightProgress::note_state(
+        now(), [&] { return boot.empty() ? "runs the workload" : boot; });
   }
   if (run_->must_stop())
     return simulation().abort_run(failure() ? failure()->property

@@ -64,7 +64,8 @@ std::vector<CrashCase::Bytes> list_losses_of(const Inode& file) {
   std::vector<std::uint64_t> pages;  // their offsets
   std::uint64_t first = kEnd;        // offsets of sectors
   std::uint64_t last = 0;
-  for (const auto& [number, slot] : file.pages()) {
+  for (const std::uint64_t number : file.unsettled_pages()) {
+    const auto& slot = file.pages().at(number);
     if (slot.dirty == 0) continue;
     pages.push_back(number * kPageBytes);
     first = std::min(first, pages.back() + std::countr_zero(slot.dirty) * kSectorBytes);
@@ -116,16 +117,11 @@ Losses lose_unsynced(DiskState& disk, const CrashCase& lost) {
 }
 
 std::uint64_t hash_files(const DiskState& disk) {
-  static constexpr Page kZeros{};
   std::uint64_t hash = 0;
   for (const auto& [path, name] : disk.names()) {
     hash = combine(hash_bytes(path, hash), name.attributes ? name.attributes->mode : 0);
     if (name.is_directory()) continue;
-    hash = combine(hash, name.file->size());
-    for (const auto& [number, slot] : name.file->pages()) {
-      if (slot.cached == nullptr || *slot.cached == kZeros) continue;
-      hash = hash_bytes(BytesView(slot.cached->data(), kPageBytes), combine(hash, number));
-    }
+    hash = combine(combine(hash, name.file->size()), name.file->hash_pages());
   }
   return hash;
 }

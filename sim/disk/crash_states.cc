@@ -22,13 +22,19 @@ struct Cached {
   std::vector<std::pair<std::uint64_t, std::shared_ptr<const Page>>> unsynced_pages;
 };
 
-Cached cached_of(const DiskState& disk, const std::shared_ptr<Inode>& file, bool may_be_uncut) {
+// The undoing of a cut replaces the pages from `uncut` on.
+Cached cached_of(const DiskState& disk, const std::shared_ptr<Inode>& file, std::uint64_t uncut) {
   Cached cached{file, "", file->size(), {}};
-  for (const auto& [number, slot] : file->pages()) {
-    if (may_be_uncut || (slot.dirty | slot.lost) != 0)
+  const Inode::Pages& pages = file->pages();
+  for (const std::uint64_t number : file->unsettled_pages()) {
+    const auto& slot = pages.at(number);
+    if (number < uncut && (slot.dirty | slot.lost) != 0)
       cached.unsynced_pages.emplace_back(number, slot.cached);
   }
-  if (file->is_dirty() || !cached.unsynced_pages.empty()) cached.path = disk.path_of(*file);
+  for (auto one = pages.lower_bound(uncut); one != pages.end(); ++one)
+    cached.unsynced_pages.emplace_back(one->first, one->second.cached);
+  if (file->is_dirty() || !cached.unsynced_pages.empty() || (uncut != UINT64_MAX && !pages.empty()))
+    cached.path = disk.path_of(*file);
   return cached;
 }
 
@@ -168,7 +174,8 @@ Losses lose_unsynced(DiskState& disk, CrashChoices& choices) {
   }
   std::vector<Cached> files;
   for (const auto& file : disk.files())
-    files.push_back(cached_of(disk, file, last && journal->last_cut_of(*file) > *last));
+    files.push_back(
+        cached_of(disk, file, last ? journal->first_page_cut(*file, *last) : UINT64_MAX));
 
   Losses losses;
   if (journal != nullptr) {

@@ -15,6 +15,7 @@
 
 #include "nodes/base/bytes.h"
 #include "nodes/base/result.h"
+#include "sim/disk/shared_map.h"
 #include "sim/settings.h"
 
 namespace plumbline::sim {
@@ -36,7 +37,8 @@ struct SectorFate {
 };
 
 // A file: what processes see (the page cache) and what is on the platter. Pages that are equal are
-// shared, so a durable image costs nothing and a sync copies no bytes.
+// shared, so a durable image costs nothing and a sync copies no bytes. Copies of a file share their
+// pages too. A Page never changes while it has a second owner, so equal pointers mean equal bytes.
 //
 // Invariants, for each sector: neither dirty nor lost: both sides are equal. Dirty: written since
 // it was last made durable. Lost: a failed sync forgot it; the cache has bytes that no sync
@@ -58,10 +60,19 @@ class Inode {
 
     // How many contents a loss of power can leave of this sector, beside the durable one.
     std::uint32_t count_versions(std::uint64_t sector) const;
+    // A loss of power leaves it as it is.
+    bool is_settled() const {
+      return (dirty | lost) == 0 && cached == durable && overwritten.empty();
+    }
+  };
+  // What is known about a chunk of pages.
+  struct Summary {
+    bool is_settled;
+    std::optional<std::uint64_t> hash;
   };
 
  public:
-  using Pages = std::map<std::uint64_t, Slot>;  // by number
+  using Pages = SharedMap<Slot, 128, Summary>;  // by number
 
   Inode(std::uint64_t id, std::uint64_t key) : id_(id), key_(key) {}
 
@@ -89,6 +100,13 @@ class Inode {
   std::pair<std::uint64_t, std::uint64_t> unsynced_sizes() const;
 
   const Pages& pages() const { return slots_; }
+  // The next three take time only for the chunks of pages that have changed.
+  // The numbers of the pages that are not settled, ascending. That includes all unsynced ones.
+  std::vector<std::uint64_t> unsettled_pages() const;
+  // Of the bytes in the cache. A hole counts like zeros.
+  std::uint64_t hash_pages() const;
+  // About how many pages of memory it shares with no copy.
+  std::uint64_t count_own_pages() const;
   // Exchanges all pages from `first` on for `pages`, in the cache and on the disk.
   Pages replace_pages(std::uint64_t first, Pages pages = {});
   // Writes zeros to [from, to). Its whole pages become holes.
@@ -143,6 +161,13 @@ class Inode {
  private:
   Page& writable(std::shared_ptr<Page>& page);
   Slot& slot_at(std::uint64_t page);
+  // Calls `visit` with the number and the Slot of each unsettled page of [from, to), until it
+  // returns true. Returns whether it has.
+  template <class Visit>
+  bool find_unsettled(std::uint64_t from, std::uint64_t to, Visit visit) const;
+  // Calls `change` with the number and the Slot of each page that has a byte of [from, to).
+  template <class Change>
+  void change_slots(std::uint64_t from, std::uint64_t to, Change change);
   void note_overwritten(Slot& slot, std::uint64_t sector);
   void note_before(const Slot& slot, std::uint64_t sector);
   void note_size(std::uint64_t size);
@@ -171,7 +196,7 @@ class Inode {
   bool any_lost_ = false;
   Pages slots_;
   // Contents of sectors before their last write, where they were not zeros.
-  std::map<std::uint64_t, Sector> before_;
+  SharedMap<Sector, 32> before_;
 };
 
 // What Linux stores about a file or a directory beside its bytes.
@@ -246,7 +271,8 @@ class DiskState {
   void evict_lost();
   void wipe(std::string_view prefix);
 
-  // What an operator does. A copy has the same serial, and is what a kill would leave now.
+  // What an operator does. A copy has the same serial, and is what a kill would leave now. Its
+  // cost follows the number of names, because it shares the pages.
   DiskState copy() const;
   // These two make all names durable. REQUIRES of take_out(): `path` is a file.
   Name take_out(const std::string& path);

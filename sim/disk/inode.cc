@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "nodes/base/assert.h"
+#include "nodes/base/hash.h"
 #include "sim/disk/disk_state.h"
 
 namespace plumbline::sim {
@@ -39,9 +40,77 @@ std::uint32_t Inode::Slot::count_versions(std::uint64_t sector) const {
 }
 
 Inode::Slot& Inode::slot_at(std::uint64_t page) {
-  const auto [found, is_new] = slots_.try_emplace(page);
-  if (is_new) found->second.first_sync = sync_number_ + 1;
-  return found->second;
+  const auto [slot, is_new] = slots_.edit(page);
+  if (is_new) slot.first_sync = sync_number_ + 1;
+  return slot;
+}
+
+template <class Visit>
+bool Inode::find_unsettled(std::uint64_t from, std::uint64_t to, Visit visit) const {
+  for (auto chunk = slots_.chunks().lower_bound(Pages::first_key_of(from));
+       chunk != slots_.chunks().end() && chunk->first < to; ++chunk) {
+    const Pages::Entries& slots = chunk->second->entries;
+    if (chunk->second->summary.is_settled) continue;
+    std::size_t settled = 0;
+    for (auto one = slots.lower_bound(from); one != slots.end() && one->first < to; ++one) {
+      if (one->second.is_settled()) {
+        ++settled;
+      } else if (visit(one->first, one->second)) {
+        return true;
+      }
+    }
+    chunk->second->summary.is_settled = settled == slots.size();
+  }
+  return false;
+}
+
+template <class Change>
+void Inode::change_slots(std::uint64_t from, std::uint64_t to, Change change) {
+  for (auto one = slots_.lower_bound(from / kPageBytes);
+       one != slots_.end() && one->first * kPageBytes < to;) {
+    const std::uint64_t page = one->first;
+    change(page, slot_at(page));
+    one = slots_.lower_bound(page + 1);
+  }
+}
+
+std::vector<std::uint64_t> Inode::unsettled_pages() const {
+  std::vector<std::uint64_t> pages;
+  find_unsettled(0, UINT64_MAX, [&](std::uint64_t page, const Slot&) {
+    pages.push_back(page);
+    return false;
+  });
+  return pages;
+}
+
+std::uint64_t Inode::hash_pages() const {
+  std::uint64_t sum = 0;
+  for (const auto& [first, chunk] : slots_.chunks()) {
+    std::optional<std::uint64_t>& hash = chunk->summary.hash;
+    if (!hash) {
+      hash = 0;
+      for (const auto& [page, slot] : chunk->entries) {
+        if (slot.cached == nullptr || *slot.cached == kZeros) continue;
+        *hash += combine(hash_bytes({slot.cached->data(), kPageBytes}), page);
+      }
+    }
+    sum += *hash;
+  }
+  return sum;
+}
+
+std::uint64_t Inode::count_own_pages() const {
+  std::uint64_t count = 0;
+  for (const auto& [first, chunk] : slots_.chunks()) {
+    if (chunk.use_count() > 1) continue;
+    for (const auto& [page, slot] : chunk->entries) {
+      const bool is_own = slot.cached.use_count() == (slot.cached == slot.durable ? 2 : 1);
+      count += (is_own ? 1 : 0) + slot.overwritten.size() / kSectorsPerPage;
+    }
+  }
+  for (const auto& [first, chunk] : before_.chunks())
+    count += chunk.use_count() > 1 ? 0 : chunk->entries.size() / kSectorsPerPage;
+  return count;
 }
 
 Page& Inode::writable(std::shared_ptr<Page>& page) {
@@ -72,13 +141,12 @@ std::size_t Inode::read_from(std::uint64_t offset, std::span<char> into, std::ui
 }
 
 std::size_t Inode::read(std::uint64_t offset, std::span<char> into) const {
-  return read_from(
-      offset, into, size_, [](const Slot& slot) -> auto& { return slot.cached; });
+  return read_from(offset, into, size_, [](const Slot& slot) -> auto& { return slot.cached; });
 }
 
 std::size_t Inode::read_durable(std::uint64_t offset, std::span<char> into) const {
-  return read_from(
-      offset, into, durable_size_, [](const Slot& slot) -> auto& { return slot.durable; });
+  return read_from(offset, into, durable_size_,
+                   [](const Slot& slot) -> auto& { return slot.durable; });
 }
 
 void Inode::note_overwritten(Slot& slot, std::uint64_t sector) {
@@ -96,8 +164,8 @@ void Inode::note_before(const Slot& slot, std::uint64_t sector) {
   const bool zeros =
       page == nullptr || std::memcmp(sector_of(*page, sector), kZeros.data(), kSectorBytes) == 0;
   if (!zeros) {
-    std::memcpy(before_[sector].data(), sector_of(*page, sector), kSectorBytes);
-  } else if (!before_.empty()) {
+    std::memcpy(before_.edit(sector).first.data(), sector_of(*page, sector), kSectorBytes);
+  } else {
     before_.erase(sector);
   }
 }
@@ -162,36 +230,30 @@ void Inode::write(std::uint64_t offset, BytesView bytes) {
 }
 
 void Inode::clear(std::uint64_t from, std::uint64_t to) {
-  for (auto one = slots_.lower_bound(from / kPageBytes);
-       from < to && one != slots_.end() && one->first * kPageBytes < to; ++one) {
-    const std::uint64_t at = std::max(from, one->first * kPageBytes);
-    const std::uint64_t end = std::min(to, (one->first + 1) * kPageBytes);
-    Slot& slot = one->second;
+  if (from >= to) return;
+  change_slots(from, to, [&](std::uint64_t page, Slot& slot) {
+    const std::uint64_t at = std::max(from, page * kPageBytes);
+    const std::uint64_t end = std::min(to, (page + 1) * kPageBytes);
     // To XFS, a new block whose write has failed has only zeros, so it writes none there.
     const bool is_in_doubt = slot.dirty == 0 && !slot.overwritten.empty();
     const std::uint8_t lost = is_in_doubt && slot.durable == nullptr ? slot.lost : 0;
     if (slot.cached != nullptr) write(at, BytesView(kZeros.data(), end - at));
     for (std::uint64_t i = 0; i < kSectorsPerPage && lost != 0; ++i) {
-      if ((lost & slot.dirty & bit_of(i)) != 0)
-        note_overwritten(slot, one->first * kSectorsPerPage + i);
+      if ((lost & slot.dirty & bit_of(i)) != 0) note_overwritten(slot, page * kSectorsPerPage + i);
     }
     slot.dirty = static_cast<std::uint8_t>(slot.dirty & ~lost);
     slot.lost |= lost;
     if (at % kPageBytes == 0 && (end - at == kPageBytes || end == size_)) slot.cached = {};
-  }
+  });
 }
 
 Inode::Pages Inode::replace_pages(std::uint64_t first, Pages pages) {
   finished_sync_ = sync_number_ + 1;  // a sync in flight would bring the old size back
-  Pages taken;
-  for (auto one = slots_.lower_bound(first); one != slots_.end();)
-    taken.insert(taken.end(), slots_.extract(one++));
   if (!pages.empty()) {
     dirty_from_ = std::min(dirty_from_, pages.begin()->first);
-    dirty_to_ = std::max(dirty_to_, pages.rbegin()->first + 1);
+    dirty_to_ = std::max(dirty_to_, pages.last_key() + 1);
   }
-  slots_.merge(pages);
-  return taken;
+  return slots_.replace_from(first, std::move(pages));
 }
 
 void Inode::note_size(std::uint64_t size) {
@@ -223,9 +285,11 @@ void Inode::cut_platter(std::uint64_t size) {
   durable_size_ = size;
   const auto last = slots_.find(size / kPageBytes);
   const std::uint64_t used = size % kPageBytes;
-  if (used == 0 || last == slots_.end()) return;
-  std::shared_ptr<Page>& page = last->second.durable;
-  if (page != nullptr) std::memset(writable(page).data() + used, 0, kPageBytes - used);
+  if (used == 0 || last == slots_.end() || last->second.durable == nullptr) return;
+  // A page that needs no change stays shared.
+  if (std::memcmp(last->second.durable->data() + used, kZeros.data(), kPageBytes - used) == 0)
+    return;
+  std::memset(writable(slot_at(size / kPageBytes).durable).data() + used, 0, kPageBytes - used);
 }
 
 void Inode::resize_durably(std::uint64_t size) {
@@ -237,18 +301,16 @@ void Inode::resize_durably(std::uint64_t size) {
   size_in_sync_ = durable_size_;
   least_size_ = greatest_size_ = size;
   // A hole at the end takes no space, unless the caller reserves it.
-  reserved_pages_ = slots_.empty() ? 0 : slots_.rbegin()->first + 1;
+  reserved_pages_ = slots_.empty() ? 0 : slots_.last_key() + 1;
   const std::uint64_t used = size % kPageBytes;
   if (used == 0 || reserved_pages_ < pages_for(size)) return;
-  std::memset(writable(slots_.rbegin()->second.cached).data() + used, 0, kPageBytes - used);
+  std::memset(writable(slot_at(slots_.last_key()).cached).data() + used, 0, kPageBytes - used);
 }
 
 bool Inode::is_dirty() const {
-  for (auto one = slots_.lower_bound(dirty_from_); one != slots_.end() && one->first < dirty_to_;
-       ++one) {
-    if (one->second.dirty != 0) return true;
-  }
-  return size_ != durable_size_;
+  return size_ != durable_size_ ||
+         find_unsettled(dirty_from_, dirty_to_,
+                        [](std::uint64_t, const Slot& slot) { return slot.dirty != 0; });
 }
 
 Inode::SyncPoint Inode::begin_sync() {
@@ -262,11 +324,12 @@ Inode::SyncPoint Inode::begin_sync() {
 Inode::SyncPoint Inode::begin_sync(std::uint64_t from, std::uint64_t to) {
   SyncPoint point;
   point.number = ++sync_number_;
-  for (auto one = slots_.lower_bound(std::max(dirty_from_, from / kPageBytes));
-       one != slots_.end() && one->first < dirty_to_ && one->first * kPageBytes < to; ++one) {
-    const Slot& slot = one->second;
-    if (slot.dirty != 0) point.pages.push_back({one->first, slot.dirty, slot.cached});
-  }
+  find_unsettled(std::max(dirty_from_, from / kPageBytes), dirty_to_,
+                 [&](std::uint64_t page, const Slot& slot) {
+                   if (page * kPageBytes >= to) return true;
+                   if (slot.dirty != 0) point.pages.push_back({page, slot.dirty, slot.cached});
+                   return false;
+                 });
   const std::uint64_t end = point.pages.empty() ? 0 : (point.pages.back().page + 1) * kPageBytes;
   // It may finish after a sync that began earlier, and must not take back that one's size.
   point.size = size_in_sync_ = std::max(size_in_sync_, std::min({end, to, size_}));
@@ -309,8 +372,9 @@ void Inode::settle(Slot& slot, const SyncPoint::Covered& covered) {
 Inode::Slot* Inode::take_turn(const SyncPoint& point, std::uint64_t page) {
   const auto found = slots_.find(page);
   if (found == slots_.end() || point.number < found->second.first_sync) return nullptr;
-  found->second.first_sync = point.number;
-  return &found->second;
+  Slot& slot = slot_at(page);
+  slot.first_sync = point.number;
+  return &slot;
 }
 
 void Inode::finish_size(const SyncPoint& point) {
@@ -362,17 +426,17 @@ void Inode::fail_sync(const SyncPoint& point,
 }
 
 void Inode::dirty_lost(std::uint64_t from, std::uint64_t to) {
-  for (auto one = slots_.lower_bound(from / kPageBytes);
-       any_lost_ && one != slots_.end() && one->first * kPageBytes < to; ++one) {
-    Slot& slot = one->second;
+  if (!any_lost_) return;
+  change_slots(from, to, [&](std::uint64_t page, Slot& slot) {
     slot.dirty = static_cast<std::uint8_t>(slot.dirty | std::exchange(slot.lost, 0));
-    dirty_from_ = std::min(dirty_from_, one->first);
-    dirty_to_ = std::max(dirty_to_, one->first + 1);
-  }
+    dirty_from_ = std::min(dirty_from_, page);
+    dirty_to_ = std::max(dirty_to_, page + 1);
+  });
 }
 
 void Inode::save_sectors(std::uint64_t page, std::uint8_t sectors) {
-  Slot& slot = slots_.at(page);
+  PLUMB_ASSERT(slots_.contains(page));
+  Slot& slot = slot_at(page);
   sectors &= slot.dirty;
   make_durable(slot, sectors, slot.cached);
   std::erase_if(slot.overwritten,
@@ -380,13 +444,15 @@ void Inode::save_sectors(std::uint64_t page, std::uint8_t sectors) {
 }
 
 bool Inode::has_lost() const {
-  return any_lost_ &&
-         std::ranges::any_of(slots_, [](const auto& one) { return one.second.lost != 0; });
+  return any_lost_ && find_unsettled(0, UINT64_MAX, [](std::uint64_t, const Slot& slot) {
+           return slot.lost != 0;
+         });
 }
 
 void Inode::evict_lost() {
   if (!std::exchange(any_lost_, false)) return;
-  for (auto& [page, slot] : slots_) {
+  for (const std::uint64_t page : unsettled_pages()) {
+    Slot& slot = slot_at(page);
     for (std::uint64_t i = 0; i < kSectorsPerPage && slot.lost != 0; ++i) {
       if ((slot.lost & bit_of(i)) == 0) continue;
       std::memcpy(sector_of(writable(slot.cached), i), sector_of(content(slot.durable), i),
@@ -414,13 +480,17 @@ void Inode::lose_power(
     const std::function<SectorFate(std::uint64_t sector, std::uint32_t versions)>& fate,
     std::uint64_t size) {
   replace_pages(pages_for(size));
-  for (auto& [page, slot] : slots_) {
+  for (const std::uint64_t page : unsettled_pages()) {
+    Slot& slot = slot_at(page);
     for (std::uint64_t i = 0; i < kSectorsPerPage && (slot.dirty | slot.lost) != 0; ++i) {
       const std::uint64_t sector = page * kSectorsPerPage + i;
       const std::uint32_t versions = slot.count_versions(sector);
       if (versions > 0) apply(slot, sector, fate(sector, versions));
     }
-    if (page == size / kPageBytes) cut_platter(size);
+  }
+  cut_platter(size);
+  for (const std::uint64_t page : unsettled_pages()) {
+    Slot& slot = slot_at(page);
     slot = {slot.durable, slot.durable};
   }
   size_ = durable_size_ = size_in_sync_ = least_size_ = greatest_size_ = size;

@@ -190,6 +190,15 @@ std::uint64_t Journal::last_cut_of(const Inode& file) const {
   return last != nullptr ? last->number : 0;
 }
 
+std::uint64_t Journal::first_page_cut(const Inode& file, std::uint64_t last) const {
+  std::uint64_t first = UINT64_MAX;
+  for (const Change& change : changes_) {
+    if (change.cut && change.number > last && change.file.file.get() == &file)
+      first = std::min(first, change.cut->first_page);
+  }
+  return first;
+}
+
 std::uint64_t Journal::size_after_commit(const Inode& file) const {
   const Change* const last = find_last_cut(file);
   return last != nullptr ? last->cut->size : file.durable_size();
@@ -300,6 +309,12 @@ std::size_t Journal::write_back(DiskState& disk, bool is_everything) {
 bool Journal::is_empty(const DiskState& disk) const {
   return std::ranges::all_of(files_, [](const auto& one) { return one.second.is_written; }) &&
          !has_pending(disk, UINT64_MAX);
+}
+
+std::uint64_t Journal::count_entries() const {
+  std::uint64_t count = changes_.size();
+  for (const auto& [id, file] : files_) count += 1 + file.sizes.size() + file.new_pages.size();
+  return count;
 }
 
 std::vector<std::uint64_t> Journal::pending_numbers(const DiskState& disk) const {

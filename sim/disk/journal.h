@@ -82,6 +82,8 @@ class Journal {
   std::uint64_t last_change_of(const DiskState& disk, const Name& file,
                                const std::string& path) const;
   std::uint64_t last_cut_of(const Inode& file) const;
+  // The least Cut::first_page among the changes after `last`; otherwise UINT64_MAX.
+  std::uint64_t first_page_cut(const Inode& file, std::uint64_t last) const;
   std::uint64_t size_after_commit(const Inode& file) const;
   bool has_pending(const DiskState& disk, std::uint64_t last) const;
   // Makes all changes durable up to the number `last`.
@@ -97,6 +99,8 @@ class Journal {
   // Makes durable what was unsynced at the last call, or everything. Returns the number of files.
   std::size_t write_back(DiskState& disk, bool is_everything);
   bool is_empty(const DiskState& disk) const;
+  // What a copy costs.
+  std::uint64_t count_entries() const;
 
   // For a loss of power. The numbers of all pending changes, in their order.
   std::vector<std::uint64_t> pending_numbers(const DiskState& disk) const;

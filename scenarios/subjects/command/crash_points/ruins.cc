@@ -76,12 +76,15 @@ bool rejects_a_ruin(const sim::DiskState& before, const sim::DiskState& after,
                     const std::function<bool(const sim::DiskState&)>& is_wrong) {
   const sim::DiskState lasting = without_temporary_files(after);
   std::vector<std::string> changed;
+  std::vector<std::string> ruined;  // a check may only demand that the work spares other files
   for (const auto& [path, name] : lasting.names()) {
-    if (has_changed(before.names(), path, name)) changed.push_back(path);
+    const bool is_changed = has_changed(before.names(), path, name);
+    if (is_changed) changed.push_back(path);
+    if (is_changed || !name.is_directory()) ruined.push_back(path);
   }
   using enum Ruin;
   for (const Ruin ruin : {kGarbage, kEmpty, kOldBytes, kHalf, kZeroedHalf, kRemoved}) {
-    if (is_wrong(ruined_copy(ruin, before, lasting, changed))) return true;
+    if (is_wrong(ruined_copy(ruin, before, lasting, ruined))) return true;
   }
   // A check may only demand that one file does not exist without another.
   changed.resize(changed.size() > 1 ? std::min(changed.size(), kSingleRemovalsMax) : 0);

@@ -6,7 +6,7 @@
 
 namespace plumbline::crash {
 
-// Whether a check can fail at all. It ruins, in several ways, the files that a work has changed
+// Whether a check can fail at all. It ruins, in several ways, the files of a work that has led
 // from `before` to `after`, and returns true at the first such disk that `is_wrong` rejects.
 // REQUIRES: `after` has nothing unsynced.
 bool rejects_a_ruin(const sim::DiskState& before, const sim::DiskState& after,

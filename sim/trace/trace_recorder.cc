@@ -20,9 +20,6 @@ constexpr std::uint64_t kReservedMax = 1 << 20;  // records
 
 TraceRecorder::TraceRecorder(std::uint64_t seed, TraceMemory memory)
     : seed_(seed), memory_(memory), hash_(seed), probes_(trace::Probe::all().size()) {
-  // Pages that no record reaches cost nothing, unlike the copies of a growing vector.
-  if (memory.keep == TraceMemory::Keep::kLast)
-    records_.reserve(std::min(memory.count, kReservedMax));
   if (memory.keep == TraceMemory::Keep::kAll) details_ = std::make_shared<TraceDetails>();
 }
 
@@ -36,6 +33,10 @@ void TraceRecorder::record(const trace::Kind& kind, const TraceRecord& record) {
 }
 
 void TraceRecorder::keep(const TraceRecord& record) {
+  // A long run is spared the copies of a growing vector, and a short one a huge page to clear.
+  constexpr std::size_t kRecordsOfShortRun = 512;
+  if (records_.size() == kRecordsOfShortRun && memory_.keep == TraceMemory::Keep::kLast)
+    records_.reserve(std::min(memory_.count, kReservedMax));
   if (memory_.keep == TraceMemory::Keep::kAll || records_.size() < memory_.count) {
     records_.push_back(record);
   } else if (memory_.count > 0) {

@@ -64,6 +64,7 @@ void EventTimer::add(ProcessUse use) {
 
 void Watchdog::check(pid_t job, BlackBox& box) {
   const Duration now = monotonic_time();
+  if (checked_at_.ns == 0) checked_at_ = now;  // a short job ends without a look into /proc
   if (now - checked_at_ < EventTimer::kInterval) return;
   checked_at_ = now;
   const sim::Vitals vitals = box.vitals;

@@ -53,6 +53,7 @@ CampaignRecord campaign_in(const Json& json) {
   if (const Json& points = member(json, "crash_points"); points.is_object())
     record.crash_points = {count_in(points, "checked"), count_in(points, "all")};
   record.crash_points_begun = count_in(member(json, "crash_points"), "begun");
+  record.disks_put_off = count_in(member(json, "crash_points"), "disks_put_off");
   record.crash_groups = {count_in(member(json, "crash_points"), "groups_checked"),
                          count_in(member(json, "crash_points"), "groups")};
   for (const auto& [name, faults] : member(json, "demands").items())
@@ -129,11 +130,10 @@ std::string to_line(const CampaignRecord& record) {
                {"programs", programs},
                {"probes", probes}};
   if (record.crash_points)
-    json["crash_points"] = {{"checked", record.crash_points->part},
-                            {"begun", record.crash_points_begun},
-                            {"all", record.crash_points->whole},
-                            {"groups_checked", record.crash_groups.part},
-                            {"groups", record.crash_groups.whole}};
+    json["crash_points"] = {
+        {"checked", record.crash_points->part}, {"begun", record.crash_points_begun},
+        {"all", record.crash_points->whole},    {"groups_checked", record.crash_groups.part},
+        {"groups", record.crash_groups.whole},  {"disks_put_off", record.disks_put_off}};
   if (!record.demands.empty()) json["demands"] = record.demands;
   return dumped(json);
 }
@@ -232,11 +232,16 @@ void add_crash_points(const std::vector<CampaignRecord>& records, SuiteSummary& 
                                    [](const auto& one) { return one.crash_points.has_value(); });
   if (newest == records.rend()) return;
   std::map<std::uint64_t, std::uint64_t> checked;  // by shard
+  std::map<std::uint64_t, std::uint64_t> put_off;  // by shard
   for (const CampaignRecord& one : records) {
-    if (one.crash_points && one.id == newest->id && one.build == newest->build &&
-        one.shards == newest->shards)
-      checked[one.shard] = std::max(checked[one.shard], one.crash_points->part);
+    if (!one.crash_points || one.id != newest->id || one.build != newest->build ||
+        one.shards != newest->shards || one.crash_points->part < checked[one.shard])
+      continue;
+    checked[one.shard] = one.crash_points->part;
+    put_off[one.shard] = one.disks_put_off;
   }
+  std::uint64_t unchecked = 0;
+  for (const auto& [shard, disks] : put_off) unchecked += disks;
   Share share = *newest->crash_points;
   share.part =
       std::ranges::min_element(checked, {}, [](const auto& one) { return one.second; })->second;
@@ -249,6 +254,12 @@ void add_crash_points(const std::vector<CampaignRecord>& records, SuiteSummary& 
   if (newest->crash_points_begun > share.part)
     note += fmt::format("; begun: {}", with_commas(newest->crash_points_begun));
   if (share.part < share.whole) note += "; rare calls came first; repeat the command to go on";
+  if (unchecked > 0) {
+    summary.notes.insert(summary.notes.begin(),
+                         fmt::format("put off and not checked: {} with the same kind of loss as "
+                                     "one that has failed; --time-budget 0 checks them too",
+                                     counted(unchecked, "disk")));
+  }
   summary.notes.insert(summary.notes.begin(), note);
 }
 

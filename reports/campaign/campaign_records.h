@@ -38,8 +38,9 @@ struct CampaignRecord {
   // Of `plumbline crash`, once it has ended: the points for which this shard has done its part.
   std::optional<Share> crash_points = {};
   std::uint64_t crash_points_begun = 0;
-  Share crash_groups = {};  // those that have one of `crash_points`
-  Demands demands = {};     // only those count that `scenarios` still has
+  Share crash_groups = {};          // those that have one of `crash_points`
+  Demands demands = {};             // only those count that `scenarios` still has
+  std::uint64_t disks_put_off = 0;  // and not checked, because a failure explains them
 };
 
 // One line, without its end.

@@ -19,6 +19,10 @@ bool is_failure(const reports::Json& line) {
   return verdict != "pass" && verdict != "indeterminate" && verdict != "infrastructure";
 }
 
+std::string identity_of_violation(const reports::Json& line) {
+  return reports::text_in(line, "verdict") == "violation" ? reports::text_in(line, "identity") : "";
+}
+
 // The line itself and its further failures, as far as they have a directory.
 std::vector<reports::Json> saved_failures_of(const std::string& line) {
   std::vector<reports::Json> all = {reports::parsed(line)};
@@ -49,7 +53,8 @@ SeedJob job_of_seed(const CampaignOptions& options, std::uint64_t seed) {
 Status Campaign::open_results() {
   const auto note = [this](const std::string& line) {
     const reports::Json json = reports::parsed(line);
-    if (reports::text_in(json, "verdict") != "infrastructure") have_.insert(reports::run_key(json));
+    if (reports::text_in(json, "verdict") != "infrastructure")
+      have_[reports::run_key(json)] = identity_of_violation(json);
   };
   return results_.open(std::filesystem::path(options_.out) / "results.jsonl", note);
 }
@@ -59,14 +64,21 @@ SeedJob Campaign::job(std::uint64_t number) const {
   return job_of_seed(options_, options_.first_seed + number - options_.regressions.size());
 }
 
+const Scenario& Campaign::scenario_of(std::uint64_t number) const {
+  if (number < options_.regressions.size()) return options_.regressions[number].request.scenario;
+  const std::uint64_t seed = options_.first_seed + number - options_.regressions.size();
+  return options_.suite[seed % options_.suite.size()];
+}
+
 // Regressions belong to every shard: there are few, and none may be missed.
 bool Campaign::is_mine(std::uint64_t number) const {
   const std::uint64_t regressions = options_.regressions.size();
   return number < regressions || options_.shard.has(number - regressions);
 }
 
-bool Campaign::draw_crash(std::uint64_t number) {
-  if (number < options_.regressions.size()) return true;
+std::optional<SimilarDisks::Turn> Campaign::draw_crash(std::uint64_t number) {
+  if (!options_.has_crash_points() || number < options_.regressions.size())
+    return SimilarDisks::Turn::kNow;
   const Scenario& scenario = options_.suite.front();
   const CrashSeed seed = options_.systems->of(scenario).draw_crash(
       scenario, options_.first_seed + number - options_.regressions.size());
@@ -79,7 +91,8 @@ bool Campaign::draw_crash(std::uint64_t number) {
                                                   : seed.drawn->points.front().calls);
   progress_.points_begun = points_begun_.size();
   has_last_case_ = !seed.drawn;
-  return seed.drawn.has_value();
+  if (!seed.drawn) return std::nullopt;
+  return is_mine(number) ? similar_.begin(number, seed) : SimilarDisks::Turn::kNow;
 }
 
 void Campaign::count_points() {
@@ -88,25 +101,56 @@ void Campaign::count_points() {
   progress_.groups_done = first_open.groups_before;
 }
 
+const std::string* Campaign::find_earlier(std::uint64_t number) const {
+  if (have_.empty()) return nullptr;
+  const SeedJob one = job(number);
+  const auto found =
+      have_.find(reports::run_key(reports::parsed(line_head(one.request, one.plant))));
+  return found != have_.end() ? &found->second : nullptr;
+}
+
+std::pair<std::uint64_t, SeedJob> Campaign::begin_job(std::uint64_t number) {
+  SeedJob next = job(number);
+  next.known_failures = identities_;
+  if (next.request.scenario.has_crash_points()) {
+    next.request.scenario.program->server->crash->known_identities.assign(identities_.begin(),
+                                                                          identities_.end());
+    // The results of several commands add up only if the work repeats.
+    const bool adds_up = options_.shard.count > 1 || !have_.empty();
+    if (!std::exchange(has_begun_a_job_, true) && adds_up) {
+      next.check_determinism = true;
+      next.trusts_snapshots = false;
+    }
+  }
+  return {number, std::move(next)};
+}
+
 std::optional<std::pair<std::uint64_t, SeedJob>> Campaign::next_job() {
+  using enum SimilarDisks::Turn;
   const std::uint64_t jobs = options_.regressions.size() + (options_.guided ? 0 : options_.count);
   while (!has_last_case_ && (options_.runs_all_cases || next_ < jobs)) {
+    const std::optional<SimilarDisks::Turn> turn = draw_crash(next_);
+    if (!turn) break;
+    if (turn == kWait) return std::nullopt;
     const std::uint64_t number = next_++;
-    if (options_.has_crash_points() && !draw_crash(number)) break;
     if (!is_mine(number)) continue;
-    SeedJob next = job(number);
-    next.known_failures = identities_;
-    const auto key = [&] {
-      return reports::run_key(reports::parsed(line_head(next.request, next.plant)));
-    };
-    if (have_.empty() || !have_.contains(key())) {
+    if (const std::string* const identity = find_earlier(number)) {
+      similar_.end(number, *identity);
+      ++progress_.done;
+      ++progress_.skipped;
+    } else if (turn == kPutOff) {
+      put_off_.push_back(number);
+      ++progress_.put_off;
+    } else {
       if (options_.has_crash_points()) open_points_[number] = points_drawn_;
-      return std::pair(number, std::move(next));
+      return begin_job(number);
     }
-    ++progress_.done;
-    ++progress_.skipped;
   }
-  return std::nullopt;
+  if (put_off_.empty() || !options_.checks_put_off) return std::nullopt;
+  const std::uint64_t number = put_off_.front();
+  put_off_.pop_front();
+  --progress_.put_off;
+  return begin_job(number);
 }
 
 std::string Campaign::line_of_dead_job(const SeedJob& job, const JobEnd& end) {
@@ -121,7 +165,7 @@ std::string Campaign::line_of_dead_job(const SeedJob& job, const JobEnd& end) {
   return reports::dumped(json);
 }
 
-// An assertion may fail in each seed, and a saved run costs two further runs.
+// An assertion may fail in each seed, and a saved run costs a further run.
 void Campaign::count_saved_assertions(const std::string& line) {
   for (const reports::Json& failure : saved_failures_of(line)) {
     const std::string identity = reports::text_in(failure, "identity");
@@ -154,11 +198,11 @@ void Campaign::complete_traces(const std::string& line, ForkPool& pool) {
   });
 }
 
-void Campaign::record(std::string line, std::uint64_t cpu_us, ForkPool& pool) {
+void Campaign::record(std::string line, std::uint64_t cpu_us, bool has_traces, ForkPool& pool) {
   if (const reports::Json json = reports::parsed(line); is_failure(json)) {
     ++progress_.failures;
     if (options_.has_crash_points()) identities_.insert(reports::text_in(json, "identity"));
-    complete_traces(line, pool);
+    if (!has_traces) complete_traces(line, pool);
   }
   line.pop_back();  // the closing brace: what only the parent knows is added
   if (written_) written_ = results_.append(line + ",\"cpu_us\":" + std::to_string(cpu_us) + "}");
@@ -175,7 +219,7 @@ void Campaign::search(ForkPool::Options limits, const std::function<bool()>& sto
     // The results first: a job without a line in the corpus runs again.
     const GuidedSearch::Finished finished = search.finish(number, end);
     for (const std::string& line : finished.lines)
-      record(line, end.cpu_us / finished.lines.size(), pool);
+      record(line, end.cpu_us / finished.lines.size(), /*has_traces=*/false, pool);
     if (written_) written_ = search.save(finished);
   };
   pool.run([&] { return search.next_job(); }, finish, stop, tick);
@@ -200,6 +244,7 @@ Status Campaign::run(const std::function<bool()>& interrupted,
   limits.interrupted = interrupted;
   ForkPool::Options of_seeds = limits;
   of_seeds.judges_interrupted = true;
+  of_seeds.lets_source_wait = options_.has_crash_points();
   of_seeds.on_slow_job = [this](std::uint64_t number, const std::string& text) {
     if (options_.on_slow_seed) options_.on_slow_seed(run_name(job(number).request) + " " + text);
   };
@@ -214,7 +259,10 @@ Status Campaign::run(const std::function<bool()>& interrupted,
     std::string line = end.has_answer() ? end.answer : line_of_dead_job(job(number), end);
     if (interrupted() && reports::text_in(reports::parsed(line), "verdict") == "infrastructure")
       return progress_.abandoned.push_back(run_name(job(number).request));
-    record(std::move(line), end.cpu_us, pool);
+    if (options_.has_crash_points())
+      similar_.end(number, identity_of_violation(reports::parsed(line)));
+    record(std::move(line), end.cpu_us,
+           end.has_answer() && scenario_of(number).subject().is_foreign, pool);
     // A report shows the lowest seeds of a failure, which those of regressions need not be.
     if (end.has_answer() && number >= options_.regressions.size())
       count_saved_assertions(end.answer);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <set>
@@ -10,6 +11,7 @@
 #include "scenarios/campaign/fork_pool.h"
 #include "scenarios/campaign/line_file.h"
 #include "scenarios/campaign/seed_job.h"
+#include "scenarios/campaign/similar_disks.h"
 
 namespace plumbline::scenarios {
 
@@ -43,6 +45,7 @@ struct CampaignOptions {
   // Now and then gets a line about a run of a program that takes long.
   std::function<void(const std::string&)> on_slow_seed = {};
   bool runs_all_cases = false;  // of the crash points, in place of `count` seeds
+  bool checks_put_off = true;   // the disks that SimilarDisks puts off, after all others
 
   // The campaign then ends with the last case of the scenario, if that comes before `count`.
   bool has_crash_points() const { return suite.size() == 1 && suite.front().has_crash_points(); }
@@ -66,6 +69,7 @@ struct CampaignProgress {
   std::uint64_t points_begun = 0;  // at least one of their cases
   std::uint64_t groups = 0;
   std::uint64_t groups_done = 0;  // with one of `points_done`
+  std::uint64_t put_off = 0;      // disks of these points that have not begun
 };
 
 // The job of one seed of the campaign.
@@ -96,19 +100,25 @@ class Campaign {
   // Jobs are numbered over regressions and seeds together.
   std::optional<std::pair<std::uint64_t, SeedJob>> next_job();
   SeedJob job(std::uint64_t number) const;
+  const Scenario& scenario_of(std::uint64_t number) const;
+  // Null unless results.jsonl has its line from an earlier command; see `have_`.
+  const std::string* find_earlier(std::uint64_t number) const;
+  std::pair<std::uint64_t, SeedJob> begin_job(std::uint64_t number);
   bool is_mine(std::uint64_t number) const;
-  // False after the last case.
-  bool draw_crash(std::uint64_t number);
+  // None after the last case.
+  std::optional<SimilarDisks::Turn> draw_crash(std::uint64_t number);
   void count_points();
   void count_saved_assertions(const std::string& line);
   void complete_traces(const std::string& line, ForkPool& pool);
-  void record(std::string line, std::uint64_t cpu_us, ForkPool& pool);
+  // `has_traces`: the job has completed the traces of its failures.
+  void record(std::string line, std::uint64_t cpu_us, bool has_traces, ForkPool& pool);
 
   CampaignOptions options_;
   CampaignProgress progress_;
   std::uint64_t next_ = 0;
   bool has_last_case_ = false;  // all cases of the crash points have been drawn
-  std::set<std::string> have_;  // the runs whose lines are there already
+  // The runs whose lines are there already, with the identity of each violation.
+  std::map<std::string, std::string> have_;
   // Of the crash points that have failed so far, and of the assertions that have enough saved runs.
   std::set<std::string> identities_;
   std::map<std::string, std::size_t> saved_runs_;  // of assertions, by identity
@@ -116,6 +126,9 @@ class Campaign {
   std::map<std::uint64_t, CrashSeed> open_points_;
   CrashSeed points_drawn_;
   std::set<std::int64_t> points_begun_;
+  SimilarDisks similar_;
+  std::deque<std::uint64_t> put_off_;  // that have not begun
+  bool has_begun_a_job_ = false;
   LineFile results_;
   Status written_;  // the first error ends the campaign
 };

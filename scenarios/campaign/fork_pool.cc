@@ -208,10 +208,10 @@ void ForkPool::run(const Source& source, const Sink& sink, const std::function<b
     while (!dry && running_.size() < options_.jobs) {
       auto next = stop() ? std::nullopt : source();
       if (!next) {
-        dry = true;
-      } else {
-        launch(next->first, next->second);
+        dry = !options_.lets_source_wait || running_.empty();
+        break;
       }
+      launch(next->first, next->second);
     }
     if (!running_.empty()) read_output();
     reap(sink);

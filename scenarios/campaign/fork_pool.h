@@ -62,6 +62,8 @@ class ForkPool {
     bool judges_interrupted = false;
     // Gets the texts of Watchdog::take_progress().
     std::function<void(std::uint64_t number, const std::string& text)> on_slow_job = {};
+    // A source without a job is dry only if no job runs. Otherwise it is asked again.
+    bool lets_source_wait = false;
   };
   using Job = std::function<std::string()>;
   // The next job under a number of the caller's choice, or nothing when there is none.

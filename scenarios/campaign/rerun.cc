@@ -112,8 +112,11 @@ void warm_up(const RunRequest& request) {
 // Empty if the trace cannot be written.
 std::string hash_and_events(const RunRequest& request, const std::string& trace,
                             const std::string& replay) {
-  SimRun run(request);
+  GuardedRun guarded(request, nullptr);
+  SimRun& run = *guarded;
   run.run();
+  guarded.end_capture();
+  if (!trace.empty() && !run.simulation().trace().write(trace)) return {};
   Json answer{{"trace_hash", run.simulation().trace().hash()},
               {"events", run.simulation().events()}};
   if (request.scenario.subject().has_processes) {
@@ -127,7 +130,6 @@ std::string hash_and_events(const RunRequest& request, const std::string& trace,
     }
     if (result.verdict == RunVerdict::kInfrastructure) return "ended early: " + result.sentence;
   }
-  if (!trace.empty() && !run.simulation().trace().write(trace)) return {};
   return dump_json_lossy(answer);
 }
 
@@ -172,6 +174,8 @@ int rerun_main(const Systems& systems, const std::string& run_json, const std::s
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::setlocale(LC_ALL, "");
   Result<RunFile> file = load_run(run_json);
+  if (file && file->scenario.has_crash_points())
+    file->scenario.program->server->crash->is_second_run = true;
   const Status known = file ? systems.complete(file->scenario, run_json) : Status(file.error());
   if (!known) {
     std::fprintf(stderr, "%s\n", known.error().message().c_str());

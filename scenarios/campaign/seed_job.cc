@@ -55,13 +55,17 @@ std::string difference_of_programs(const std::string& first, const std::string& 
 }
 
 // Runs it again elsewhere; on a difference the result says so, and both traces are beside the run.
-void check_determinism(const std::string& run_json, const Scenario& scenario, RunResult& result) {
+// Afterwards, `trace` exists only if it is the complete trace of an equal run. It may be empty.
+void check_determinism(const std::string& run_json, const std::string& trace,
+                       const Scenario& scenario, RunResult& result) {
   if (result.verdict == RunVerdict::kInfrastructure) return;
   const std::filesystem::path directory = std::filesystem::path(run_json).parent_path();
   const Rerun again =
-      rerun_in_new_process(run_json, "", /*offers_cores=*/result.verdict != RunVerdict::kPass);
+      rerun_in_new_process(run_json, trace, /*offers_cores=*/result.verdict != RunVerdict::kPass);
   result.cautions.insert(result.cautions.end(), again.notes.begin(), again.notes.end());
   if (again.ran && again.trace_hash == result.trace_hash && again.events == result.events) return;
+  std::error_code ignored;
+  std::filesystem::remove(trace, ignored);
   if (again.is_fault_of_machine) {
     // What the first run has found still holds.
     if (result.verdict != RunVerdict::kPass)
@@ -110,15 +114,13 @@ std::string compare_with_linux(RunFile file, const std::string& run_json) {
   std::optional<CrashSpec>& crash = file.scenario.program->server->crash;
   if (crash && crash->points.size() > 1) return "this failure may need --file-system posix";
   // Other rules give a point other disks. A disk beyond the last one has no verdict.
-  for (std::int64_t disk = 0; crash && !crash->points.empty(); ++disk) {
-    crash->points.front().disk = disk;
-    crash->points.front().disks.reset();
-    const Rerun usual = rerun();
-    if (usual.ran && usual.verdict == name_of(RunVerdict::kIndeterminate))
-      return "this failure needs --file-system posix: what ext4 and XFS leave at its point passed";
-    if (usual.verdict != name_of(RunVerdict::kPass)) break;
-  }
-  const Rerun usual = rerun();
+  CrashPoint* const point = crash && !crash->points.empty() ? &crash->points.front() : nullptr;
+  if (point != nullptr) *point = {.calls = point->calls, .after = point->after};
+  Rerun usual = rerun();
+  for (; point != nullptr && usual.verdict == name_of(RunVerdict::kPass); usual = rerun())
+    ++point->disk;
+  if (point != nullptr && usual.verdict == name_of(RunVerdict::kIndeterminate))
+    return "this failure needs --file-system posix: what ext4 and XFS leave at its point passed";
   if (!usual.ran)
     return "this failure may need --file-system posix: the run without it " + usual.error;
   const char* const result = usual.verdict == name_of(RunVerdict::kPass) ? "passed"
@@ -156,6 +158,18 @@ bool passes_again_from_snapshots(const SeedJob& job, const RunResult& result) {
   SimRun again(job.request);
   again.run();
   return again.simulation().trace().hash() == result.trace_hash;
+}
+
+// Gives the complete trace in `trace`, if that exists, to these directories of the job.
+void hand_out_trace(const SeedJob& job, const std::string& trace,
+                    const std::vector<std::string>& runs) {
+  std::error_code ignored;
+  for (const std::string& run : runs) {
+    if (run.empty()) continue;
+    std::filesystem::copy_file(trace, std::filesystem::path(job.out) / run / "trace.bin",
+                               std::filesystem::copy_options::overwrite_existing, ignored);
+  }
+  std::filesystem::remove(trace, ignored);
 }
 
 // No tripwire guards a program, so its failures count only if they repeat.
@@ -260,12 +274,14 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
   const bool is_sampled = job.check_determinism &&
                           (!is_known() || is_like_assertion(result.property)) &&
                           (must_repeat || !passes_again_from_snapshots(job, result));
+  std::error_code ignored;
+  std::string trace;
   if ((is_sampled || must_repeat) && !result.is_interrupted) {
-    std::error_code ignored;
+    if (must_repeat && result.events <= kCompleteTraceEventsMax) trace = directory / "again.bin";
     std::filesystem::create_directories(directory, ignored);
     // The directory may have this seed's failure from before a fix, which `retest` still needs.
     const std::string again = (directory / "again.json").string();
-    if (save_run(file, again)) check_determinism(again, file.scenario, result);
+    if (save_run(file, again)) check_determinism(again, trace, file.scenario, result);
     if (must_repeat && file.scenario.subject().has_hosts &&
         file.scenario.disk.file_system == FileSystem::kPosix &&
         result.verdict != RunVerdict::kNondeterminism)
@@ -285,6 +301,12 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
       result.property = "files";
       result.sentence = written.error().message();
     }
+  }
+  if (!trace.empty()) {
+    std::vector<std::string> runs = {has_files ? job.run_directory() : ""};
+    for (const FurtherFailure& one : further) runs.push_back(one.run);
+    hand_out_trace(job, trace, runs);
+    std::filesystem::remove(directory, ignored);  // only if it is empty
   }
   return to_json(ResultLine{.request = job.request,
                             .result = result,

@@ -35,7 +35,8 @@ RunRequest draw_request(const Systems& systems, const Scenario& scenario, std::u
 // The same run again.
 RunRequest request_of(const Systems& systems, const RunFile& file);
 
-// To be called in a process of its own. Returns the line, without newline.
+// To be called in a process of its own. Returns the line, without newline. The failures of a
+// program get their complete trace from its second run; see trace_completing_job() for the others.
 std::string run_seed(const SeedJob& job);
 // The same for a run of the job's request that has already begun.
 std::string finish_seed(const SeedJob& job, SimRun& run);

@@ -47,8 +47,6 @@ using scenarios::CampaignProgress;
 
 // Few, because `sim` without arguments is the first command of a new user.
 constexpr std::uint64_t kSeedsPerStore = 15;
-// The second run of a crash point repeats the whole work too.
-constexpr std::uint64_t kRepeatedPercentOfCrashes = 1;
 constexpr std::uint64_t kCrashSecondsByDefault = 300;
 
 struct SimArguments {
@@ -69,6 +67,7 @@ struct SimArguments {
   std::string regressions;
   bool reuses_results = true;
   bool runs_all_cases = false;  // of crash points, in place of seeds
+  bool checks_put_off = true;
   ReportArguments report;
 };
 
@@ -112,6 +111,7 @@ std::string base_of(const std::string& text) {
 Status choose_seeds(const Program& program, const SimArguments& arguments,
                     CampaignOptions& options) {
   options.runs_all_cases = arguments.runs_all_cases;
+  options.checks_put_off = arguments.checks_put_off;
   if (options.runs_all_cases) return {};
   if (!arguments.seed.empty()) {
     const Result<std::uint64_t> seed = scenarios::parse_seed(arguments.seed);
@@ -192,7 +192,8 @@ Status to_options(const Program& program, const SimArguments& arguments,
   for (const scenarios::Scenario& one : options.suite)
     options.determinism_percent =
         std::max(options.determinism_percent, one.subject().repeated_percent);
-  if (options.has_crash_points()) options.determinism_percent = kRepeatedPercentOfCrashes;
+  // The second run of a crash point would repeat the whole work too.
+  if (options.has_crash_points()) options.determinism_percent = 0;
   return {};
 }
 
@@ -304,6 +305,7 @@ Status run_campaign(CampaignOptions options, const TerminalOptions& terminal,
   if (ran) print_progress("%s", progress.finish(done(end), end.failures, elapsed()).c_str());
   if (counts_points) record.crash_points = {end.points_done, end.points};
   record.crash_points_begun = end.points_begun;
+  record.disks_put_off = end.put_off;
   record.crash_groups = {end.groups_done, end.groups};
   for (const std::string& run : end.abandoned) {
     complain(run + " was still running, and has no verdict; repeat the command to run it again");
@@ -490,14 +492,20 @@ void make_front_of_crash(CLI::App& command, Program& program, const Program::Mak
   command.get_option("--jobs")->description("number of disks that are checked at the same time");
   command.get_option("--max-failures")->description("stop after this number of distinct failures");
   command.get_option("--time-budget")
-      ->description("check no more disks after this number of seconds; 0: no limit")
+      ->description(
+          "check no more disks after this number of seconds; 0: no limit. If given, the "
+          "disks that a failure explains are checked too, after all others")
       ->capture_default_str();
   add_report_options(command, arguments->report);
   // A crash point needs no shrinking, and has no clients that wait.
   for (const char* const idle : {"--explain", "--waits"})
     command.remove_option(command.get_option(idle));
-  command.callback(
-      [arguments, make, &program] { program.exit = run_made_suite(program, *arguments, make); });
+  command.callback([arguments, make, &command, &program] {
+    // With an accepted failure the command may pass, and a pass needs all disks.
+    arguments->checks_put_off =
+        command.count("--time-budget") > 0 || !arguments->report.accept.empty();
+    program.exit = run_made_suite(program, *arguments, make);
+  });
 }
 
 void add_sim(CLI::App& app, Program& program) {

@@ -368,6 +368,10 @@ struct CrashSpec {
   // instead, or why the program lacks it.
   std::string moved = {};
   std::string missing = {};
+  // A campaign sets these, and no file has them. A failure with a known identity needs no search
+  // for its cause. The second run of a case needs neither that search nor trials of the check.
+  std::vector<std::string> known_identities = {};
+  bool is_second_run = false;
 
   bool is_drawn() const { return !points.empty() || failing_call; }
   friend bool operator==(const CrashSpec&, const CrashSpec&) = default;

@@ -182,6 +182,10 @@ struct CrashSeed {
   std::uint64_t points_before = 0;  // whose cases all have lower seeds
   std::uint64_t groups = 0;         // of similar points
   std::uint64_t groups_before = 0;  // that have one of `points_before`
+  // Cases of one kind lose the same kinds of calls in the same way.
+  std::uint64_t kind = 0;
+  std::uint64_t group = 0;  // of its point
+  std::string cause = {};   // if it loses only one kind of call: the RunResult::cause for that
 };
 
 // A service that the testbed can test. A name, `make_node` and a workload are enough.

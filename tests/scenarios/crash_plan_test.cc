@@ -65,6 +65,15 @@ TEST(CrashPlan, ALargeWorkRunsAgainForEachBatchOfPoints) {
   EXPECT_EQ(log->disk_at(55)->names().size(), 55);
 }
 
+TEST(CrashPlan, ALongWorkRunsOnceForItsFirstPoints) {
+  int runs = 0;
+  Plan plan(std::make_shared<CallLog>(creating(numbered_files(600), runs), 1'000'000), "/", false,
+            {});
+  EXPECT_TRUE(plan.draw(60).drawn);
+  EXPECT_EQ(runs, 1);
+  EXPECT_EQ(all_points(plan).size(), 601);
+}
+
 TEST(CrashPlan, ThePointsOfARunThatDoesNotRepeatStayUnchecked) {
   int runs = 0;
   const auto run = [&](CallLog& log) { creating(numbered_files(runs == 0 ? 100 : 50), runs)(log); };

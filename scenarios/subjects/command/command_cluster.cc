@@ -238,29 +238,34 @@ void CommandCluster::judge_test(RunResult& result) const {
 }
 
 void CommandCluster::judge_check(RunResult& result) const {
-  const crash::Finding found = explain();
+  judge_ending(*last_, result);
+  const std::string detail = programs::detail_of_symptom(result);
+  const std::string property = crash().fails_calls ? "error-handling" : "crash-consistency";
+  const auto is_known = [&](const std::string& cause) {
+    return programs::is_known_cause(scenario(), property, scenarios::with_detail(cause, detail));
+  };
+  const crash::Finding found = crash().is_second_run ? crash::Finding() : explain(is_known);
   crash_json_ = found.json;
   const programs::Failure failure{
       RunVerdict::kViolation,
-      crash().fails_calls ? "error-handling" : "crash-consistency",
+      property,
       "the check fails " + found.sentence + " The check ends with " + last_->ending() +
           last_lines_in_one(last_->log),
       scenarios::name_of(kHostNode),
       programs::last_lines_of(last_->log),
       last_->end ? programs::stacks_of_end(last_->stacks, last_->log) : last_->stacks};
-  judge_ending(*last_, result);
-  const std::string detail = programs::detail_of_symptom(result);
   programs::judge_failure(failure, result);
   result.cause = scenarios::with_detail(found.cause, detail);
   programs::show_callers(found.callers, result);
 }
 
-crash::Finding CommandCluster::explain() const {
+crash::Finding CommandCluster::explain(const crash::IsKnown& is_known) const {
   const std::string& folder = command_->hosts().folder;
   if (crash().failing_call) {
     // Up to that call, the work is the recorded one.
     crash::CallLog& recorded = *command_->calls_of_work();
-    recorded.name_callers(*crash().failing_call + 1);
+    if (!is_known(crash::name_of_failed_call(log_->calls()[*crash().failing_call], folder)))
+      recorded.name_callers(*crash().failing_call + 1);
     log_->set_caller(*crash().failing_call, recorded.calls()[*crash().failing_call].caller);
     return crash::explain_failed_call(
         *log_, *crash().failing_call,
@@ -269,10 +274,8 @@ crash::Finding CommandCluster::explain() const {
   const auto is_wrong = [this](const sim::DiskState& disk, std::size_t at) {
     return !command_->run(command_->check(disk, *log_, at)).has_succeeded();
   };
-  const std::size_t point = crash().points.back().calls;
-  log_->name_callers(point);
-  return crash::explain_power_loss(*log_, point,
-                                   crash::find_cause(*log_, point, *crashed_, is_wrong),
+  return crash::explain_power_loss(*log_, crash().points.back().calls, *crashed_, is_wrong,
+                                   is_known,
                                    /*is_recovery=*/crash().points.size() > 1, folder);
 }
 

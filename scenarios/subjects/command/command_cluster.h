@@ -66,7 +66,7 @@ class CommandCluster final : public scenarios::SimCluster, public programs::Insp
   void give_up(std::string reason);
   void judge_test(scenarios::RunResult& result) const;
   void judge_check(scenarios::RunResult& result) const;
-  crash::Finding explain() const;
+  crash::Finding explain(const crash::IsKnown& is_known) const;
 
   const std::shared_ptr<PreparedCommand> command_;
   assertions::Tally tally_{simulation()};  // with crash points, only the failures of the work

@@ -1,6 +1,7 @@
 #include "scenarios/subjects/command/prepared_command.h"
 
 #include <algorithm>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -155,7 +156,9 @@ Status PreparedCommand::record_work() {
     Outcome outcome = record(work(), log, std::nullopt, is_first ? &inputs_ : nullptr);
     if (is_first) work_ = std::move(outcome);
   };
-  log_ = std::make_shared<crash::CallLog>(run_work, crash::kPagesOfWork);
+  std::set<std::size_t> saved;
+  if (!spec_.crash->points.empty()) saved.insert(spec_.crash->points.front().calls);
+  log_ = std::make_shared<crash::CallLog>(run_work, crash::kPagesOfWork, saved);
   if (log_->calls().size() > kCallsMax)
     return Error{Errc::kInvalid, "the work changes files more than 1,000,000 times; shorten it"};
   if (!work_.has_succeeded()) return refuse(work(), "the work fails without any fault", work_, "");
@@ -209,6 +212,7 @@ Status PreparedCommand::run_preflight() {
   if (const Status set_up = run_setup(); !set_up) return set_up;
   if (spec_.crash) {
     Status good = record_work();
+    if (spec_.crash->is_second_run) return good;
     if (good) good = try_check(log_->calls().size(), "correct the check or the work");
     if (good) good = try_check(0, "let it accept that state, or create the files in --setup");
     if (good) find_cautions();

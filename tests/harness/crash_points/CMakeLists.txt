@@ -1,1 +1,1 @@
-plumbline_script(commands PROGRAMS CASES Bugs Tools Mistakes Tests Backup Long)
+plumbline_script(commands PROGRAMS CASES Bugs PutOff Tools Mistakes Tests Backup Long)

@@ -106,6 +106,42 @@ class Bugs(Case):
                 self.crash_program(kind, "", *options, code=0)
 
 
+class PutOff(Case):
+    """The work renames two files that it has not synced."""
+
+    WORK = "cd $DATA; for i in 1 2; do echo x >new; mv new f$i; echo $i; done"
+    CHECK = "cd $DATA; for f in f?; do [ ! -e $f ] || [ -s $f ] || exit 1; done"
+
+    def seeds(self, out):
+        lines = (self.place.path / out / "results.jsonl").read_text("utf-8").splitlines()
+        return [int(json.loads(line)["seed"], 16) for line in lines]
+
+    def test_the_disks_that_a_failure_explains_are_counted_and_come_last(self):
+        told = self.crash(self.WORK, self.CHECK, code=1)
+        put_off = int(re.search(r"put off and not checked: (\d+) disks .*-budget 0", told)[1])
+        first = self.seeds("out/crash")
+        self.plumbline("crash", "--run", self.WORK, "--check", self.CHECK, "--jobs=4", "--out=four",
+                       code=1)
+        self.assertEqual(sorted(self.seeds("four")), first)
+        self.assertIn(f"not checked: {put_off} disks", self.crash(self.WORK, self.CHECK, code=1))
+        self.assertNotIn("put off", self.crash(self.WORK, self.CHECK, "--time-budget=0", code=1))
+        self.assertEqual(sorted(self.seeds("out/crash")), list(range(1, len(first) + put_off + 1)))
+        self.assertEqual(self.causes(), ["lost-write-of-new"])
+
+    def test_a_second_bug_is_a_failure_of_its_own(self):
+        for out, (more, check, cause) in enumerate((
+                ("", "! read first || [ -e f1 ]", "lost-rename-to-*"),
+                ("echo a >log; sync .; echo log", "! grep -q log || [ -s log ]",
+                 "lost-write-of-log"),
+                # This bug is in the same kind of call as the first one.
+                ("echo a >new; sync; echo kept; echo b >new; sync",
+                 "! grep -q kept || grep -q '[ab]' new", "not-atomic-after-truncation-of-new"))):
+            with self.subTest(cause):
+                self.crash(f"{self.WORK}; {more}", f"{self.CHECK}; {check}", f"--out={out}", code=1)
+                self.assertEqual(self.causes(str(out)), sorted([cause, "lost-write-of-new"]))
+                self.assertIn("put off", self.output)
+
+
 class Tools(Case):
     def test_the_memory_of_the_disks_that_it_has_tried_is_used_again(self):
         """This shard plans all disks of 24 MiB, and runs none."""

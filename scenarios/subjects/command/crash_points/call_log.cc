@@ -1,7 +1,12 @@
 #include "scenarios/subjects/command/crash_points/call_log.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
+
+#include "nodes/base/hash.h"
+#include "scenarios/subjects/command/crash_points/call_text.h"
+#include "sim/disk/journal.h"
 
 namespace plumbline::crash {
 namespace {
@@ -9,14 +14,15 @@ namespace {
 constexpr std::string_view kTemporary = "tmp/";
 // Without a copy to make, the size of the disk is measured only at every so many points.
 constexpr std::size_t kMeasureEvery = 256;
-// A copy also has the history of its unsynced writes, which count_pages() does not see.
-constexpr std::size_t kCopiesMax = 256;
+constexpr std::size_t kCopiesMax = 256;  // of a further run
+constexpr std::uint64_t kJournalEntriesPerPage = 16;
 
+// What a copy would add to the earlier ones.
 std::uint64_t count_pages(const sim::DiskState& disk) {
   std::uint64_t count = disk.names().size() + disk.pending_names().size();
+  if (disk.has_journal()) count += disk.journal()->count_entries() / kJournalEntriesPerPage;
   for (const auto& [path, name] : disk.names()) {
-    if (name.is_directory()) continue;
-    for (const auto& [number, slot] : name.file->pages()) count += 1 + slot.overwritten.size();
+    if (!name.is_directory()) count += name.file->count_own_pages();
   }
   return count;
 }
@@ -36,14 +42,22 @@ sim::DiskState without_temporary_files(const sim::DiskState& disk) {
   return copy;
 }
 
-CallLog::CallLog(Run run, std::uint64_t pages_max) : run_(std::move(run)), pages_max_(pages_max) {
+CallLog::CallLog(Run run, std::uint64_t pages_max, std::set<std::size_t> wanted)
+    : run_(std::move(run)), pages_max_(pages_max), wanted_(std::move(wanted)) {
   run_(*this);
+  for (const auto& [point, disk] : disks_)
+    twins_.try_emplace({sim::hash_files(*disk), points_[point].acks}, point);
+}
+
+std::optional<std::size_t> CallLog::find_twin(std::uint64_t hash, std::size_t point) const {
+  const auto found = twins_.find({hash, points_[point].acks});
+  return found != twins_.end() ? std::optional(found->second) : std::nullopt;
 }
 
 bool CallLog::note_call(const sim::FileCall& call, const sim::DiskState& disk, TrueTime at,
                         std::uint64_t acks) {
   if (is_crash_point(call)) {
-    note_point(disk, {at, acks, disk.last_change()});
+    note_point(disk, {at, acks, disk.last_change()}, &call);
     if (!repeated_) calls_.push_back(call);
     if (wants_callers_ && *repeated_ <= calls_.size() && calls_[*repeated_ - 1].path == call.path)
       calls_[*repeated_ - 1].caller = call.caller;
@@ -52,12 +66,29 @@ bool CallLog::note_call(const sim::FileCall& call, const sim::DiskState& disk, T
 }
 
 void CallLog::note_end(const sim::DiskState& disk, TrueTime at, std::uint64_t acks) {
-  note_point(disk, {at, acks, disk.last_change()});
+  note_point(disk, {at, acks, disk.last_change()}, nullptr);
 }
 
-void CallLog::note_point(const sim::DiskState& disk, Point point) {
+bool CallLog::add_to_group(Point& point, const sim::FileCall* next) {
+  const std::uint64_t before = last_pattern_;
+  if (next == nullptr || calls_.empty() || !has_same_target(*next, calls_.back()))
+    last_pattern_ = next != nullptr ? hash_bytes(pattern_of(*next, "")) : 0;
+  point.group = combine(mix(before), last_pattern_);
+  std::vector<std::size_t>& group = groups_[point.group];
+  const std::size_t index = group.size();
+  group.push_back(points_.size());
+  const std::size_t step = std::bit_ceil(index / kDisksOfGroupMax + 1);
+  if (step > 1 && index == step / 2 * kDisksOfGroupMax) {
+    for (std::size_t i = step / 2; i < index; i += step) {
+      if (!wanted_.contains(group[i])) disks_.erase(group[i]);
+    }
+  }
+  return index % step == 0;
+}
+
+void CallLog::note_point(const sim::DiskState& disk, Point point, const sim::FileCall* next) {
   const std::size_t number = repeated_ ? (*repeated_)++ : points_.size();
-  bool is_kept = pages_kept_ < pages_max_ && number < kCopiesMax;
+  bool is_kept = false;
   if (repeated_) {
     const bool repeats = number < points_.size() && points_[number].at == point.at &&
                          points_[number].acks == point.acks &&
@@ -65,10 +96,11 @@ void CallLog::note_point(const sim::DiskState& disk, Point point) {
     if (!repeats) wanted_.clear();
     is_kept = wanted_.erase(number) > 0;
   } else {
+    is_kept = (add_to_group(point, next) && pages_kept_ < pages_max_) || wanted_.contains(number);
     points_.push_back(point);
     const std::uint64_t pages = is_kept || number % kMeasureEvery == 0 ? count_pages(disk) : 0;
-    largest_disk_ = std::max(largest_disk_, pages);
-    pages_kept_ += pages;
+    largest_copy_ = std::max(largest_copy_, pages);
+    if (is_kept) pages_kept_ += pages;
   }
   if (is_kept) disks_[number] = std::make_shared<sim::DiskState>(without_temporary_files(disk));
 }
@@ -77,7 +109,7 @@ std::shared_ptr<const sim::DiskState> CallLog::disk_at(std::size_t point,
                                                        const std::vector<std::size_t>& next) {
   if (!disks_.contains(point) && point < points_.size() && run_) {
     const std::size_t count =
-        std::min<std::size_t>({next.size(), pages_max_ / largest_disk_, kCopiesMax});
+        std::min<std::size_t>({next.size(), pages_max_ / largest_copy_, kCopiesMax});
     wanted_ = {next.begin(), next.begin() + static_cast<std::ptrdiff_t>(count)};
     wanted_.insert(point);
     disks_.clear();

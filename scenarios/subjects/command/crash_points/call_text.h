@@ -19,5 +19,9 @@ std::string describe_call(const sim::FileCall& call, const std::string& folder);
 std::string pattern_of(const std::string& path, const std::string& folder);
 // The same for the calls of one kind: "write-of-wal/*.log".
 std::string pattern_of(const sim::FileCall& call, const std::string& folder);
+// The calls then have the same name and pattern, which take longer to compute.
+inline bool has_same_target(const sim::FileCall& one, const sim::FileCall& other) {
+  return one.kind == other.kind && one.path == other.path && one.to == other.to;
+}
 
 }  // namespace plumbline::crash

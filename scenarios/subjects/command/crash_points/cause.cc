@@ -1,6 +1,10 @@
 #include "scenarios/subjects/command/crash_points/cause.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "sim/disk/journal.h"
@@ -20,6 +24,47 @@ std::size_t bisect(std::size_t low, std::size_t high,
   return high;
 }
 
+std::optional<std::size_t> call_of_change(const CallLog& log, std::uint64_t number) {
+  const auto after =
+      std::ranges::lower_bound(log.points(), number, {}, &CallLog::Point::last_change);
+  if (after == log.points().begin()) return std::nullopt;
+  return after - log.points().begin() - 1;
+}
+
+std::vector<std::uint64_t> lost_changes(const sim::DiskState& disk, const CrashCase& lost) {
+  if (lost.changes_from == UINT64_MAX) return {};
+  std::vector<std::uint64_t> numbers = disk.journal()->pending_numbers(disk);
+  std::erase_if(numbers,
+                [&](auto one) { return one < lost.changes_from || one >= lost.changes_to; });
+  return numbers;
+}
+
+// From the first lost byte of each file to its last one, by Inode::id().
+std::map<std::uint64_t, sim::Losses::Bytes> lost_ranges(const sim::DiskState& disk,
+                                                        const sim::Losses& losses) {
+  std::map<std::uint64_t, sim::Losses::Bytes> ranges;
+  for (const sim::Losses::Bytes& bytes : losses.bytes)
+    ranges.try_emplace(disk.names().at(bytes.path).file->id(), bytes).first->second.to = bytes.to;
+  return ranges;
+}
+
+// The last call before `point` that has changed those bytes, or otherwise the file.
+std::optional<std::size_t> call_of_bytes(const CallLog& log, std::size_t point, std::uint64_t file,
+                                         const std::optional<sim::Losses::Bytes>& bytes) {
+  std::optional<std::size_t> last;
+  for (std::size_t i = point; i-- > 0;) {
+    const sim::FileCall& call = log.calls()[i];
+    if (call.file != file || call.kind == sim::FileCall::Kind::kSync) continue;
+    // A change of the size leaves the bytes before that size as they are.
+    const bool is_resize = call.kind == sim::FileCall::Kind::kResize;
+    const std::uint64_t from = is_resize ? call.size : call.offset;
+    const std::uint64_t to = is_resize ? UINT64_MAX : call.offset + call.size;
+    if (call.is_mapped || (bytes && from < bytes->to && to > bytes->from)) return i;
+    if (!last) last = i;
+  }
+  return last;
+}
+
 // Finds the call to blame for a wrong disk. It tests disks that lose less, or that are earlier:
 //
 // 1. If the disk is wrong without any loss, no sync would help. find_first_wrong_point() goes back
@@ -29,14 +74,16 @@ std::size_t bisect(std::size_t low, std::size_t high,
 // 3. blame_change() bisects the lost changes, and blame_write() the files with lost bytes.
 // 4. If the disk was wrong just before the blamed write, the search goes back from there as in 1.
 //
-// Each test of a new disk runs the user's check, which is why the searches bisect.
+// Each test of a new disk runs the user's check, which is why the searches bisect. Before all that,
+// find_known() tries the causes that have been reported, which mostly takes no test at all.
 class Search {
  public:
   Search(CallLog& log, std::size_t point, const IsWrong& is_wrong)
       : log_(log), point_(point), disk_(log.disk_at(point)), is_wrong_(is_wrong) {}
 
-  Cause run(const CrashedDisk& crashed) {
+  Cause run(const CrashedDisk& crashed, const NameIfKnown& name_if_known) {
     wrong_hash_ = sim::hash_files(crashed.disk);
+    if (const std::optional<Cause> known = find_known(crashed, name_if_known)) return *known;
     if (is_wrong({})) return {.unsafe_since = find_first_wrong_point(point_) - 1};
     CrashCase lost = drop_needless_losses(crashed);
     Cause cause;
@@ -51,6 +98,22 @@ class Search {
 
  private:
   static bool loses_changes(const CrashCase& lost) { return lost.changes_from != UINT64_MAX; }
+
+  std::optional<Cause> find_known(const CrashedDisk& crashed, const NameIfKnown& name_if_known) {
+    // Such a disk shows a step that is not atomic, whatever it has lost.
+    if (log_.find_twin(wrong_hash_, point_)) return std::nullopt;
+    std::map<std::string, Suspect> known;  // each with all its files
+    for (const Suspect& one : list_suspects(log_, point_, *disk_, crashed)) {
+      const auto [first, is_new] = known.try_emplace(name_if_known(one.cause), one);
+      if (!is_new)
+        std::ranges::copy(one.alone.files, std::back_inserter(first->second.alone.files));
+    }
+    known.erase("");
+    for (const auto& [name, suspect] : known) {
+      if (is_wrong(suspect.alone)) return suspect.cause;
+    }
+    return std::nullopt;
+  }
 
   CrashCase drop_needless_losses(const CrashedDisk& crashed) {
     CrashCase lost = crashed.lost;
@@ -88,25 +151,18 @@ class Search {
 
   std::vector<CrashCase::Bytes> files_in(const CrashedDisk& crashed) const {
     std::vector<CrashCase::Bytes> files;
-    for (const auto& [path, from, to] : crashed.losses.bytes) {
-      const std::uint64_t id = disk_->names().at(path).file->id();
-      if (files.empty() || files.back().file != id) files.push_back({id});
-    }
+    for (const auto& [id, bytes] : lost_ranges(*disk_, crashed.losses)) files.push_back({id});
     return files;
   }
 
   // The last change whose loss is needed. A sync after it saves the earlier ones too.
   void blame_change(CrashCase& lost, Cause& cause) {
-    std::vector<std::uint64_t> numbers = disk_->journal()->pending_numbers(*disk_);
-    std::erase_if(numbers,
-                  [&](auto one) { return one < lost.changes_from || one >= lost.changes_to; });
+    const std::vector<std::uint64_t> numbers = lost_changes(*disk_, lost);
     const auto loses_last = [&](std::size_t count) {
       return is_wrong({numbers[numbers.size() - count], lost.changes_to, lost.files});
     };
     lost.changes_from = numbers[numbers.size() - bisect(0, numbers.size(), loses_last)];
-    const auto after = std::ranges::lower_bound(log_.points(), lost.changes_from, {},
-                                                &CallLog::Point::last_change);
-    if (after != log_.points().begin()) cause.lost_change = after - log_.points().begin() - 1;
+    cause.lost_change = call_of_change(log_, lost.changes_from);
   }
 
   // Finds the first file whose loss is needed, and then the call that has written its lost bytes.
@@ -118,24 +174,9 @@ class Search {
     };
     lost.files.resize(bisect(0, lost.files.size(), loses_first));
     const std::uint64_t file = lost.files.back().file;
-    for (const sim::Losses::Bytes& bytes : crash_copy(*disk_, lost).losses.bytes) {
-      if (disk_->names().at(bytes.path).file->id() != file) continue;
-      cause.lost_bytes = cause.lost_bytes.value_or(bytes);
-      cause.lost_bytes->to = bytes.to;
-    }
-    // The last call that has changed those bytes, or otherwise the file.
-    for (std::size_t i = point_; i-- > 0;) {
-      const sim::FileCall& call = log_.calls()[i];
-      if (call.file != file || call.kind == sim::FileCall::Kind::kSync) continue;
-      // A change of the size leaves the bytes before that size as they are.
-      const bool is_resize = call.kind == sim::FileCall::Kind::kResize;
-      const std::uint64_t from = is_resize ? call.size : call.offset;
-      const std::uint64_t to = is_resize ? UINT64_MAX : call.offset + call.size;
-      const bool overlaps = call.is_mapped || (cause.lost_bytes && from < cause.lost_bytes->to &&
-                                               to > cause.lost_bytes->from);
-      if (overlaps || !cause.lost_write) cause.lost_write = i;
-      if (overlaps) return;
-    }
+    const auto ranges = lost_ranges(*disk_, crash_copy(*disk_, lost).losses);
+    if (ranges.contains(file)) cause.lost_bytes = ranges.at(file);
+    cause.lost_write = call_of_bytes(log_, point_, file, cause.lost_bytes);
   }
 
   CallLog& log_;
@@ -147,10 +188,30 @@ class Search {
 
 }  // namespace
 
+std::vector<Suspect> list_suspects(const CallLog& log, std::size_t point,
+                                   const sim::DiskState& disk, const CrashedDisk& crashed) {
+  const CrashCase& lost = crashed.lost;
+  std::set<std::uint64_t> left;
+  for (const auto& file : crashed.disk.files()) left.insert(file->id());
+  std::vector<Suspect> suspects;
+  for (const auto& [file, bytes] : lost_ranges(disk, crashed.losses)) {
+    const auto write = left.contains(file) ? call_of_bytes(log, point, file, bytes) : std::nullopt;
+    if (!write) continue;
+    const auto own = std::ranges::find(lost.files, file, &CrashCase::Bytes::file);
+    suspects.push_back({{.lost_write = write, .lost_bytes = bytes},
+                        {.files = {own != lost.files.end() ? *own : CrashCase::Bytes{file}}}});
+  }
+  for (const std::uint64_t number : lost_changes(disk, lost)) {
+    if (const auto call = call_of_change(log, number); call && *call < point)
+      suspects.push_back({{.lost_change = call}, {number, lost.changes_to}});
+  }
+  return suspects;
+}
+
 Cause find_cause(CallLog& log, std::size_t point, const CrashedDisk& crashed,
-                 const IsWrong& is_wrong) {
+                 const IsWrong& is_wrong, const NameIfKnown& name_if_known) {
   if (point == 0) return {};
-  return Search(log, point, is_wrong).run(crashed);
+  return Search(log, point, is_wrong).run(crashed, name_if_known);
 }
 
 }  // namespace plumbline::crash

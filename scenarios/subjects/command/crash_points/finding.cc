@@ -29,7 +29,6 @@ class Words {
     return fmt::format("call {} ({})", with_commas(index + 1),
                        describe_call(log_.calls()[index], folder_));
   }
-  std::string pattern(std::size_t index) const { return pattern_of(log_.calls()[index], folder_); }
 
   std::string lost_change(std::size_t index, std::size_t point) const {
     const sim::FileCall& lost = log_.calls()[index];
@@ -184,11 +183,30 @@ const char* describe(Afterwards afterwards) {
 
 }  // namespace
 
-Finding explain_power_loss(const CallLog& log, std::size_t point, const Cause& cause,
-                           bool is_recovery, const std::string& folder) {
+std::string name_of_cause(const CallLog& log, const Cause& cause, bool is_recovery,
+                          const std::string& folder) {
+  const std::string start = is_recovery ? "in-recovery/" : "";
+  if (cause.unsafe_since)
+    return start + "not-atomic-after-" + pattern_of(log.calls()[*cause.unsafe_since], folder);
+  const std::optional<std::size_t> lost = cause.lost_write ? cause.lost_write : cause.lost_change;
+  return start +
+         (lost ? "lost-" + pattern_of(log.calls()[*lost], folder) : "acknowledged-before-any-call");
+}
+
+std::string name_of_failed_call(const sim::FileCall& call, const std::string& folder) {
+  return "failed-" + pattern_of(call, folder);
+}
+
+Finding explain_power_loss(CallLog& log, std::size_t point, const CrashedDisk& crashed,
+                           const IsWrong& is_wrong, const IsKnown& is_known, bool is_recovery,
+                           const std::string& folder) {
+  const Cause cause = find_cause(log, point, crashed, is_wrong, [&](const Cause& one) {
+    const std::string name = name_of_cause(log, one, is_recovery, folder);
+    return is_known(name) ? name : "";
+  });
   const Words words(log, folder);
   Finding found{
-      is_recovery ? "in-recovery/" : "",
+      name_of_cause(log, cause, is_recovery, folder),
       is_recovery ? "after a second loss of power, in the recovery, " : "after a loss of power "};
   found.sentence +=
       point == 0 ? "before the first call." : "that follows " + words.call(point - 1) + ".";
@@ -196,15 +214,8 @@ Finding explain_power_loss(const CallLog& log, std::size_t point, const Cause& c
   for (const auto& one : {cause.unsafe_since, cause.lost_change, cause.lost_write}) {
     if (one) blamed.insert(*one);
   }
-  if (cause.unsafe_since) {
-    found.cause += "not-atomic-after-" + words.pattern(*cause.unsafe_since);
-    found.sentence += words.not_atomic(*cause.unsafe_since, point);
-  } else if (blamed.empty()) {
-    found.cause += "acknowledged-before-any-call";
-  } else {
-    found.cause +=
-        "lost-" + words.pattern(cause.lost_write ? *cause.lost_write : *cause.lost_change);
-  }
+  if (!blamed.empty() && !is_known(found.cause)) log.name_callers(*blamed.rbegin() + 1);
+  if (cause.unsafe_since) found.sentence += words.not_atomic(*cause.unsafe_since, point);
   if (cause.lost_write)
     found.sentence += words.lost_write(*cause.lost_write, point, cause.lost_bytes);
   if (cause.lost_change) found.sentence += words.lost_change(*cause.lost_change, point);
@@ -217,7 +228,7 @@ Finding explain_failed_call(const CallLog& log, std::size_t index, sim::CallFail
                             Afterwards afterwards, const std::string& folder) {
   const Words words(log, folder);
   const bool lost_power = afterwards == Afterwards::kLossOfPower;
-  return {"failed-" + words.pattern(index),
+  return {name_of_failed_call(log.calls()[index], folder),
           fmt::format("after {} has {}. The work then made {}, and {}.", words.call(index),
                       describe_failure(failure),
                       reports::counted(log.calls().size() - index - 1, "further call"),

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "scenarios/subjects/command/crash_points/call_log.h"
@@ -17,9 +18,19 @@ struct Finding {
   std::string callers = {};  // lines with the stack of each blamed call that has one
 };
 
-// `is_recovery`: the log is that of a recovery from an earlier loss of power.
-Finding explain_power_loss(const CallLog& log, std::size_t point, const Cause& cause,
-                           bool is_recovery, const std::string& folder);
+// These two give Finding::cause. `is_recovery`: the log is that of a recovery from an earlier loss
+// of power.
+std::string name_of_cause(const CallLog& log, const Cause& cause, bool is_recovery,
+                          const std::string& folder);
+std::string name_of_failed_call(const sim::FileCall& call, const std::string& folder);
+
+// Whether a failure with this Finding::cause has been reported.
+using IsKnown = std::function<bool(const std::string& cause)>;
+
+// Finds the cause of a wrong disk. For the callers of a new one, it lets the log run again.
+Finding explain_power_loss(CallLog& log, std::size_t point, const CrashedDisk& crashed,
+                           const IsWrong& is_wrong, const IsKnown& is_known, bool is_recovery,
+                           const std::string& folder);
 
 // What lies between the end of a work in which a call has failed, and its check.
 enum class Afterwards { kRestart, kRestartFromCache, kLossOfPower, kLossAfterRecovery };

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <bit>
-#include <map>
 #include <utility>
 
+#include "nodes/base/hash.h"
 #include "scenarios/subjects/command/crash_points/call_text.h"
+#include "scenarios/subjects/command/crash_points/cause.h"
+#include "scenarios/subjects/command/crash_points/finding.h"
 
 namespace plumbline::crash {
 namespace {
@@ -30,13 +32,29 @@ Depth depth_of(const std::vector<sim::CrashCase>& all, std::size_t index) {
   return index == 0 || index + 1 == all.size() || loses_all_bytes ? kAllOrNothing : kSingleLosses;
 }
 
-// The last, the first, and then ever finer in between.
+// Where in their files the losses lie, and whether the sizes are lost too.
+std::uint64_t shape_of(const sim::CrashCase& lost) {
+  if (lost.files.empty()) return 0;
+  const sim::CrashCase::Bytes& bytes = lost.files.front();
+  const bool is_torn = bytes.from % sim::kPageBytes != 0 ||
+                       (bytes.to != UINT64_MAX && bytes.to % sim::kPageBytes != 0);
+  std::uint64_t shape = 1;
+  for (const bool fact :
+       {bytes.from == 0, bytes.to == UINT64_MAX, bytes.size_max == UINT64_MAX, is_torn})
+    shape = 2 * shape + (fact ? 1 : 0);
+  return shape;
+}
+
+// The last, the first, and then ever finer in between. In a large group, the last one follows those
+// whose disks the log has kept.
 std::vector<std::size_t> spread(const std::vector<std::size_t>& all) {
-  std::vector<std::size_t> order = {all.back()};
+  std::vector<std::size_t> order;
   if (all.size() > 1) order.push_back(all.front());
   for (std::size_t step = std::bit_ceil(all.size()) / 2; step > 0; step /= 2) {
     for (std::size_t i = step; i + 1 < all.size(); i += 2 * step) order.push_back(all[i]);
   }
+  order.insert(order.begin() + (all.size() > kDisksOfGroupMax ? kDisksOfGroupMax / 2 : 0),
+               all.back());
   return order;
 }
 
@@ -48,30 +66,23 @@ Plan::Plan(std::shared_ptr<CallLog> work, std::string folder, bool fails_calls, 
   points_ = turns_.size();
 }
 
-std::string Plan::group_of(const CallLog& log, std::size_t point) const {
-  const auto name = [&](std::size_t call) {
-    return call < log.calls().size() ? pattern_of(log.calls()[call], folder_) : "";
-  };
-  return name(point - 1) + " " + name(point);
-}
-
 void Plan::add_source(Source source) {
   const CallLog& log = *source.log;
   const bool is_recovery = !source.before.empty();
-  std::map<std::string, std::vector<std::size_t>> groups;
-  for (std::size_t point = 0; point < log.points().size(); ++point) {
-    if (fails_calls_ && (point == log.calls().size() || log.calls()[point].number < 0)) continue;
-    groups[group_of(log, point)].push_back(point);
-  }
-  for (const auto& [name, points] : groups) {
+  for (const auto& [group, all] : log.groups()) {
+    std::vector<std::size_t> points = all;
+    std::erase_if(points, [&](std::size_t point) {
+      return fails_calls_ && (point == log.calls().size() || log.calls()[point].number < 0);
+    });
+    if (points.empty()) continue;
     std::size_t round = is_recovery ? 1 : 0;
     for (const std::size_t point : spread(points)) {
       if (is_recovery && round > kRoundsOfRecovery) break;
       turns_.insert({round++, points.size(), sources_.size(), point});
     }
+    if (!is_recovery) ++groups_;
   }
   source.names = std::make_shared<CallNames>(log, folder_);
-  if (!is_recovery) groups_ = groups.size();
   sources_.push_back(std::move(source));
 }
 
@@ -89,14 +100,58 @@ void Plan::add_failures(std::size_t call) {
                                     .failing_call = static_cast<std::int64_t>(call),
                                     .failure = static_cast<std::int64_t>(failure),
                                     .failing = sources_.front().names->name_of_call(call)};
-    cases_.push_back({spec, points_done_, groups_done_.size()});
+    const std::string cause = name_of_failed_call(one, folder_);
+    cases_.push_back({spec, points_done_, groups_done_.size(),
+                      combine(hash_bytes(cause), *spec.failure),
+                      sources_.front().log->points()[call].group, cause});
   }
+}
+
+void Plan::add_disk(const Turn& turn, CrashPoint point, const sim::DiskState& disk,
+                    const CrashedDisk& crashed) {
+  const Source& source = sources_[turn.source];
+  const bool is_recovery = turn.source != 0;
+  if (turn.point > 0) point.after = source.names->name_of_call(turn.point - 1);
+  // A disk that some point has without any loss stands for that one, which gets no case.
+  const auto twin = source.log->find_twin(sim::hash_files(crashed.disk), turn.point);
+  std::set<std::string> causes;
+  if (!twin) {
+    for (const Suspect& one : list_suspects(*source.log, turn.point, disk, crashed))
+      causes.insert(name_of_cause(*source.log, one.cause, is_recovery, folder_));
+  }
+  std::uint64_t kind = twin ? 0 : shape_of(crashed.lost);
+  for (const std::string& cause : causes) kind = hash_bytes(cause, kind);
+  cases_.push_back({{.points = source.before},
+                    points_done_,
+                    groups_done_.size(),
+                    kind,
+                    combine(source.log->points()[twin.value_or(turn.point)].group, turn.source),
+                    causes.size() == 1 ? *causes.begin() : "",
+                    turn.source});
+  cases_.back().spec.points.push_back(std::move(point));
+}
+
+// The log may have dropped the disk of a case that was put off. Otherwise each of those seeds would
+// run the work again.
+void Plan::fetch_disk(std::size_t index) {
+  const Case& one = cases_[index];
+  CallLog& log = *sources_[one.source].log;
+  if (fails_calls_ || log.has_disk(one.spec.points.back().calls)) return;
+  std::vector<std::size_t> next;
+  for (; index < cases_.size() && next.size() < kLookAhead; ++index) {
+    const std::size_t point = cases_[index].spec.points.back().calls;
+    if (cases_[index].source == one.source && !std::ranges::contains(next, point))
+      next.push_back(point);
+  }
+  log.disk_at(next.front(), next);
 }
 
 bool Plan::add_disks(const Turn& turn) {
   const Source source = sources_[turn.source];
   std::vector<std::size_t> next;
-  for (auto later = turns_.begin(); later != turns_.end() && next.size() < kLookAhead; ++later) {
+  for (auto later = turns_.begin();
+       !source.log->has_disk(turn.point) && later != turns_.end() && next.size() < kLookAhead;
+       ++later) {
     if (later->source == turn.source) next.push_back(later->point);
   }
   const auto disk = source.log->disk_at(turn.point, next);
@@ -107,13 +162,12 @@ bool Plan::add_disks(const Turn& turn) {
   for (std::size_t i = 0; i < all.size(); ++i) {
     is_complete = is_complete && depth_of(all, i) <= turn.depth;
     if (depth_of(all, i) != turn.depth) continue;
-    const std::uint64_t hash = sim::hash_files(crash_copy(*disk, all[i]).disk);
-    if (!seen_.emplace(hash, source.log->points()[turn.point].acks).second) continue;
-    cases_.push_back({{.points = source.before}, points_done_, groups_done_.size()});
-    cases_.back().spec.points.push_back(
-        {static_cast<std::int64_t>(turn.point), static_cast<std::int64_t>(i), std::ssize(all),
-         turn.point == 0 ? std::nullopt
-                         : std::optional(source.names->name_of_call(turn.point - 1))});
+    const CrashedDisk crashed = crash_copy(*disk, all[i]);
+    if (!seen_.emplace(sim::hash_files(crashed.disk), source.log->points()[turn.point].acks).second)
+      continue;
+    add_disk(turn,
+             {static_cast<std::int64_t>(turn.point), static_cast<std::int64_t>(i), std::ssize(all)},
+             *disk, crashed);
   }
   const bool is_first_of_group = turn.source == 0 && turn.round == turn.depth;
   if (is_first_of_group && turn.depth != kSingleLosses && cases_.size() > first)
@@ -140,13 +194,15 @@ scenarios::CrashSeed Plan::draw(std::uint64_t seed) {
     // The points of a run that does not repeat stay unchecked, and the report shows that.
     if ((fails_calls_ || add_disks(turn)) && turn.source == 0) {
       ++points_done_;
-      groups_done_.insert(group_of(*sources_.front().log, turn.point));
+      groups_done_.insert(sources_.front().log->points()[turn.point].group);
     }
   }
   if (seed == 0 || seed > cases_.size())
     return {std::nullopt, points_, points_done_, groups_, groups_done_.size()};
   const Case& one = cases_[seed - 1];
-  return {one.spec, points_, one.points_before, groups_, one.groups_before};
+  fetch_disk(seed - 1);
+  return {one.spec,          points_,  one.points_before, groups_,
+          one.groups_before, one.kind, one.group,         one.cause};
 }
 
 }  // namespace plumbline::crash

@@ -16,11 +16,10 @@ namespace plumbline::crash {
 
 // Numbers the cases of `plumbline crash`, as far as they are asked for. Seed n is the n-th.
 //
-// Points with the same kinds of calls before and after them form a group. Each round takes one
-// point of each group, the smallest group first, so that a short campaign still meets each rare
-// call. A point begins with the few disks that lose all or nothing. Those that lose single files or
-// names follow a round later, and then the many that lose a part of a file. A disk that an earlier
-// case has had with the same acknowledgements is left out.
+// Each round takes one point of each of the log's groups, the smallest group first, so that a short
+// campaign still meets each rare call. A point begins with the few disks that lose all or nothing.
+// Those that lose single files or names follow a round later, and then the many that lose a part of
+// a file. A disk that an earlier case has had with the same acknowledgements is left out.
 //
 // For the first point of each group, the plan records recoveries from two disks. One that makes
 // other kinds of calls than the earlier ones adds two points for each of its own groups.
@@ -58,13 +57,19 @@ class Plan {
     scenarios::CrashSpec spec;
     std::uint64_t points_before;
     std::uint64_t groups_before;
+    std::uint64_t kind;  // these three are those of CrashSeed
+    std::uint64_t group;
+    std::string cause;
+    std::size_t source = 0;
   };
 
-  std::string group_of(const CallLog& log, std::size_t point) const;
   void add_source(Source source);
   void add_failures(std::size_t call);
   // Returns whether that completes the point.
   bool add_disks(const Turn& turn);
+  void add_disk(const Turn& turn, scenarios::CrashPoint point, const sim::DiskState& disk,
+                const CrashedDisk& crashed);
+  void fetch_disk(std::size_t index);
   void try_recovery(const scenarios::CrashPoint& point);
 
   const std::string folder_;
@@ -76,7 +81,7 @@ class Plan {
   std::uint64_t points_ = 0;  // of the work
   std::uint64_t points_done_ = 0;
   std::uint64_t groups_ = 0;  // of the work
-  std::set<std::string> groups_done_;
+  std::set<std::uint64_t> groups_done_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> seen_;       // hashes of disks, with their acks
   std::set<std::pair<std::set<std::string>, bool>> recoveries_;  // their kinds of calls; any acks
 };

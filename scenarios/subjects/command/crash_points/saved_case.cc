@@ -131,10 +131,16 @@ class CaseFinder {
 CallNames::CallNames(const CallLog& log, std::string folder)
     : log_(log), folder_(std::move(folder)) {
   std::map<std::pair<std::string, std::string>, std::int64_t> same, similar;
-  for (const sim::FileCall& call : log.calls()) {
-    const std::string path = saved_path_of(call, folder_);
-    numbers_.emplace_back(++same[{name_of(call.kind), path}],
-                          ++similar[{name_of(call.kind), pattern_of(path, folder_)}]);
+  std::int64_t* number = nullptr;
+  std::int64_t* among_similar = nullptr;
+  for (const sim::FileCall* last = nullptr; const sim::FileCall& call : log.calls()) {
+    if (last == nullptr || !has_same_target(call, *last)) {
+      const std::string path = saved_path_of(call, folder_);
+      number = &same[{name_of(call.kind), path}];
+      among_similar = &similar[{name_of(call.kind), pattern_of(path, folder_)}];
+    }
+    last = &call;
+    numbers_.emplace_back(++*number, ++*among_similar);
   }
 }
 

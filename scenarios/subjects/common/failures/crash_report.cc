@@ -129,4 +129,12 @@ std::string detail_of_symptom(const scenarios::RunResult& symptom) {
   return is_stuck && !functions.empty() ? "hang-in-" + functions : "";
 }
 
+bool is_known_cause(const scenarios::Scenario& scenario, const std::string& property,
+                    const std::string& cause) {
+  const std::string kind = scenarios::kind_of_failure(
+      {.verdict = scenarios::RunVerdict::kViolation, .property = property, .cause = cause});
+  return std::ranges::contains(scenario.program->server->crash->known_identities,
+                               scenarios::identity_of(scenario, kind));
+}
+
 }  // namespace plumbline::programs

@@ -40,5 +40,8 @@ std::string detail_of_end(std::string_view log);
 void identify_stall(const frames::Stacks& stacks, scenarios::RunResult& result);
 // For the verdict of a symptom at a crash point: its functions if it is a hang or a fatal signal.
 std::string detail_of_symptom(const scenarios::RunResult& symptom);
+// Whether CrashSpec::known_identities has the violation of this property with this cause.
+bool is_known_cause(const scenarios::Scenario& scenario, const std::string& property,
+                    const std::string& cause);
 
 }  // namespace plumbline::programs

@@ -83,7 +83,10 @@ scenarios::CrashSeed RecordedServer::draw(std::uint64_t seed) {
 }
 
 void RecordedServer::find_saved_case(scenarios::CrashSpec& saved) {
-  if (!record()) return;
+  // A case keeps the number of its disks if it is repeated as it was drawn.
+  const bool is_unchanged =
+      saved.is_second_run && !saved.points.empty() && saved.points.back().disks;
+  if (is_unchanged || !record()) return;
   const auto fails = [this](const CrashRun::Points& points, crash::CallLog& /*log*/) {
     return !scenarios::kind_of_failure(run({.points = points})).empty();
   };
@@ -95,7 +98,8 @@ void RecordedServer::find_saved_case(scenarios::CrashSpec& saved) {
                          saved);
 }
 
-std::optional<crash::Finding> RecordedServer::explain(CrashRun::Points points) {
+std::optional<crash::Finding> RecordedServer::explain(CrashRun::Points points,
+                                                      const crash::IsKnown& is_known) {
   const scenarios::CrashPoint last = points.back();
   points.pop_back();
   if (points.empty() && !record()) return std::nullopt;
@@ -107,10 +111,8 @@ std::optional<crash::Finding> RecordedServer::explain(CrashRun::Points points) {
     trial.points.push_back({static_cast<std::int64_t>(point)});
     return !scenarios::kind_of_failure(run(trial)).empty();
   };
-  const crash::Cause cause = crash::find_cause(*before.log, last.calls, *crashed, is_wrong);
-  before.log->name_callers(last.calls);
-  return crash::explain_power_loss(*before.log, last.calls, cause, /*is_recovery=*/!points.empty(),
-                                   server_->hosts.folder);
+  return crash::explain_power_loss(*before.log, last.calls, *crashed, is_wrong, is_known,
+                                   /*is_recovery=*/!points.empty(), server_->hosts.folder);
 }
 
 }  // namespace plumbline::servers

@@ -43,7 +43,7 @@ class RecordedServer {
   scenarios::RunResult run(const CrashRun& crash_run) const;
   Recording record_after(const CrashRun::Points& points) const;
   std::shared_ptr<crash::CallLog> recover(const scenarios::CrashPoint& point) const;
-  std::optional<crash::Finding> explain(CrashRun::Points points);
+  std::optional<crash::Finding> explain(CrashRun::Points points, const crash::IsKnown& is_known);
 
   const scenarios::System system_;
   const scenarios::Scenario scenario_;

@@ -42,7 +42,7 @@ struct CrashRun {
   // If any, it gets the calls after the last point: those of the work, or of the recovery.
   crash::CallLog* log = nullptr;
   // For a run that has failed after these points.
-  std::function<std::optional<crash::Finding>(const Points&)> explain = {};
+  std::function<std::optional<crash::Finding>(const Points&, const crash::IsKnown&)> explain = {};
 };
 
 // Unchanged servers on simulated hosts. A host stays up when its server ends by itself.

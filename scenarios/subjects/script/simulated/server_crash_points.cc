@@ -84,12 +84,17 @@ void ServerCluster::judge_crash_point(scenarios::RunResult& result) const {
                                      missing);
   }
   points.resize(points_passed_);
-  const auto found = crash_run_->explain && crashed_ ? crash_run_->explain(points) : std::nullopt;
+  if (!crash_run_->explain || !crashed_ || scenario().program->server->crash->is_second_run) return;
+  const std::string property = "crash-consistency";
+  const std::string detail = programs::detail_of_symptom(result);
+  const auto found = crash_run_->explain(points, [&](const std::string& cause) {
+    return programs::is_known_cause(scenario(), property, scenarios::with_detail(cause, detail));
+  });
   if (!found) return;
   crash_json_ = found->json;
-  result.cause = scenarios::with_detail(found->cause, programs::detail_of_symptom(result));
+  result.cause = scenarios::with_detail(found->cause, detail);
   result.verdict = scenarios::RunVerdict::kViolation;
-  result.property = "crash-consistency";
+  result.property = property;
   result.sentence = "the server fails " + found->sentence + " The symptom: " + result.sentence;
   result.former_property.clear();
   programs::show_callers(found->callers, result);

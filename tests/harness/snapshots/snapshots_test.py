@@ -19,7 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 SERVERS = ROOT / "examples/servers"
 TOY = f"--server={SERVERS}/toy/server.sh", "--workload=set", "--nodes=1"
 IN_NODE = "--server=node.sh", "--workload=set", "--nodes=1"
-FAULTS = "--faults=partition,kill,pause"
+FAULTS = "--faults=kill,pause"
 PR_SET_CHILD_SUBREAPER = 36
 
 

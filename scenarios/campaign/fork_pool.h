@@ -1,5 +1,7 @@
 #pragma once
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -7,10 +9,8 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
-
-#include <sys/types.h>
 #include <utility>
+#include <vector>
 
 #include "scenarios/campaign/crashes/watchdog.h"
 

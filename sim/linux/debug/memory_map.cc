@@ -2,13 +2,13 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
 
-#include <sys/sysmacros.h>
 #include "sim/linux/threads/vdso.h"
 
 namespace plumbline::supervisor {

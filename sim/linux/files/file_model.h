@@ -2,10 +2,10 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
-#include <set>
 #include "sim/linux/files/mirror.h"
 
 // The files of a host. They are real files in memory, so the kernel does reads, mappings and locks.

@@ -35,8 +35,8 @@ namespace plumbline::supervisor {
 //  4. report_space() at the end of each step, and report_all_pages() before the host ends.
 //
 // Invariants
-//  1. After each call, the disk's cache has the names and bytes of the real files, except for pages
-//     that a mapping has changed since their last report.
+//  1. After each call, the disk's cache has the names and bytes of the real files, except for late
+//     files, and for pages that a mapping has changed since their last report.
 //  2. A file keeps its id, its number and its space while it has a name or a process has it open.
 //  3. `held_` has exactly the files of `mapped_` and `nameless_`.
 //  4. Each request is answered at most once. A thread waits for one answer at a time.
@@ -55,6 +55,10 @@ class Mirror {
     if (file_note::kHasCaller<FileNote> && reports_callers_) report_caller();
     host.notes.push_back(file_note::ToSimulator::encode(note));
   }
+  // A late file is a hole until a call first names it, so an unused one costs nothing.
+  bool has_late_files() const { return !late_.empty(); }
+  void fill_if_late(const RealFile& file);
+  void fill_late_files();
   bool has_requests() const { return !requests_.empty(); }
   void follow_fork(const Renumbering& numbers);
   // At the end of a step.
@@ -155,6 +159,7 @@ class Mirror {
   void on(const file_note::Whiteout& whiteout);
   void on(const file_note::Restore& restore);
   void on(const file_note::Link& link);
+  void on(const file_note::Contents& contents);
   void on(const file_note::Condition& condition);
   void on(const file_note::Done& done);
 
@@ -175,6 +180,7 @@ class Mirror {
   std::map<std::uint64_t, Descriptor> copied_up_;
   std::uint64_t order_of_names_ = 0;
   std::map<std::uint64_t, std::string> restored_;  // paths by id
+  std::set<std::uint64_t> late_;
   std::uint64_t last_id_ = 0;
   // By id.
   std::map<std::uint64_t, Held> held_;

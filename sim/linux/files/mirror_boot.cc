@@ -1,6 +1,6 @@
 // The part of Mirror that makes the real files equal to the disk, at the start of a host.
 //
-// Invariant: no program of the host has used its disk yet.
+// Invariant: no program of the host has used a file before it gets its bytes.
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -69,6 +69,7 @@ void Mirror::on(const file_note::Restore& restore) {
   if (!S_ISREG(file.status.st_mode)) return;
   const Descriptor writable = file.reopen(O_WRONLY);
   write_pieces(writable, restore.pieces);
+  if (restore.is_late) late_.insert(restore.id);
   check(::ftruncate(writable.get(), restore.size) == 0);
   // A write clears these bits.
   if (attributes.mode & (S_ISUID | S_ISGID))
@@ -84,6 +85,27 @@ void Mirror::on(const file_note::Link& link) {
   if (path.empty() || !restored_.contains(link.id)) return;  // it is the disk of another layout
   clear_name(path);
   require_of_machine(::link(restored_.at(link.id).c_str(), path.c_str()) == 0, "restore " + path);
+}
+
+void Mirror::on(const file_note::Contents&) { PLUMB_ASSERT(false, "nobody has asked for these"); }
+
+void Mirror::fill_if_late(const RealFile& file) {
+  const std::uint64_t id = id_of(file);
+  if (late_.erase(id) == 0) return;
+  const Descriptor writable = file.reopen(O_WRONLY);
+  file_note::Contents contents{};
+  do {
+    send_notes(STDIN_FILENO,
+               {file_note::ToSimulator::encode(file_note::AskContents{id, contents.rest_from})});
+    const std::vector<Note> answer = receive_notes(STDIN_FILENO);
+    require_of_machine(!answer.empty(), "reach the simulator");
+    contents = file_note::ToSupervisor::decode_as<file_note::Contents>(answer.front());
+    write_pieces(writable, contents.pieces);
+  } while (contents.rest_from != 0);
+}
+
+void Mirror::fill_late_files() {
+  for (const std::uint64_t id : std::set(late_)) fill_if_late(find_file(restored_.at(id)));
 }
 
 }  // namespace plumbline::supervisor

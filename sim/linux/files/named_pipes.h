@@ -1,9 +1,9 @@
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <vector>
 
-#include <algorithm>
 #include "sim/linux/files/real_file.h"
 
 namespace plumbline::supervisor {

@@ -8,9 +8,9 @@
 #include <cerrno>
 #include <filesystem>
 #include <map>
+#include <ranges>
 #include <utility>
 
-#include <ranges>
 #include "nodes/base/assert.h"
 #include "sim/linux/machine/disk_mounts.h"
 #include "sim/linux/supervisor/calls.h"

@@ -1,8 +1,8 @@
 #pragma once
 
 #include <sys/stat.h>
-
 #include <boost/icl/interval_set.hpp>
+
 #include <cstdint>
 #include <string>
 #include <vector>

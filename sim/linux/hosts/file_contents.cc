@@ -1,9 +1,15 @@
 #include "sim/linux/hosts/file_contents.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 
 namespace plumbline::hosts {
 namespace {
+
+constexpr std::uint64_t kLateBytesMin = 64 << 10;
+// Larger notes would need new memory each time.
+constexpr std::uint64_t kContentsPagesMax = 24;
 
 void add_piece(std::vector<file_note::Piece>& pieces, std::uint64_t offset,
                std::string_view bytes) {
@@ -11,6 +17,13 @@ void add_piece(std::vector<file_note::Piece>& pieces, std::uint64_t offset,
   if (pieces.empty() || pieces.back().offset + std::ssize(pieces.back().bytes) != at)
     pieces.push_back({at, ""});
   pieces.back().bytes += bytes;
+}
+
+void add_page(std::vector<file_note::Piece>& pieces, const sim::Inode& file, std::uint64_t page,
+              const sim::Page* bytes) {
+  const std::uint64_t offset = page * sim::kPageBytes;
+  if (bytes == nullptr || offset >= file.size() || *bytes == sim::Page{}) return;
+  add_piece(pieces, offset, {bytes->data(), std::min(sim::kPageBytes, file.size() - offset)});
 }
 
 }  // namespace
@@ -22,7 +35,8 @@ sim::Attributes stored(const file_note::Attributes& attributes) {
   return all;
 }
 
-file_note::Restore restore_note(std::uint64_t id, const std::string& path, const sim::Name& name) {
+file_note::Restore restore_note(std::uint64_t id, const std::string& path, const sim::Name& name,
+                                bool may_be_late) {
   const sim::Attributes all = name.attributes ? *name.attributes : sim::Attributes{};
   file_note::Restore note{
       id, path, {all.mode, all.user, all.group, all.flags, all.modified_ns, all.number, {}}};
@@ -32,16 +46,26 @@ file_note::Restore restore_note(std::uint64_t id, const std::string& path, const
   const sim::Inode& file = *name.file;
   note.size = static_cast<std::int64_t>(file.size());
   note.has_lost_pages = file.has_lost();
+  note.is_late = may_be_late && file.size() >= kLateBytesMin &&
+                 (all.mode & (S_IXUSR | S_IXGRP | S_IXOTH | S_ISUID | S_ISGID)) == 0;
   for (const auto& [page, slot] : file.pages()) {
     const std::uint64_t offset = page * sim::kPageBytes;
     if (slot.cached == nullptr || offset >= file.size()) continue;
     const auto at = static_cast<std::int64_t>(offset);
     if (note.written.empty() || note.written.back().to != at) note.written.push_back({at, at});
     note.written.back().to += sim::kPageBytes;
-    if (*slot.cached == sim::Page{}) continue;
-    add_piece(note.pieces, offset,
-              {slot.cached->data(), std::min(sim::kPageBytes, file.size() - offset)});
+    if (!note.is_late) add_page(note.pieces, file, page, slot.cached.get());
   }
+  return note;
+}
+
+file_note::Contents contents_note(const sim::Inode& file, std::int64_t from) {
+  file_note::Contents note{};
+  auto next = file.pages().lower_bound(from / sim::kPageBytes);
+  for (std::uint64_t i = 0; i < kContentsPagesMax && next != file.pages().end(); ++i, ++next)
+    add_page(note.pieces, file, next->first, next->second.cached.get());
+  if (next != file.pages().end())
+    note.rest_from = static_cast<std::int64_t>(next->first * sim::kPageBytes);
   return note;
 }
 

@@ -5,12 +5,13 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
 
-#include <set>
+#include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "nodes/base/marks.h"
 #include "nodes/base/percent.h"
@@ -76,7 +77,7 @@ class FilePart final : public Part {
       const std::uint64_t id =
           name.file ? ids.emplace(name.file->id(), ids.size() + 1).first->second : 0;
       if (id == 0 || files_.try_emplace(id, File{name, path}).second) {
-        send(restore_note(id, path, name));
+        send(restore_note(id, path, name, link_.is_disk_late));
       } else {
         send(file_note::Link{id, path});
       }
@@ -94,6 +95,11 @@ class FilePart final : public Part {
 
   void after_send() override {
     if (disk_.has_unsynced_bytes()) mark_moment("unsynced-send");
+  }
+
+  Note answer(const Note& question) override {
+    const auto [id, from] = file_note::ToSimulator::decode_as<file_note::AskContents>(question);
+    return file_note::ToSupervisor::encode(contents_note(*files_.at(id).name.file, from));
   }
 
   void take(Note note) override {
@@ -193,6 +199,10 @@ class FilePart final : public Part {
     change(name, path);
     note_bytes(name, before, name.file->size());
     if (sim::Writers* const all = writers()) all->note_size(path, "by " + caller_);
+  }
+
+  void on(const file_note::AskContents&) {
+    PLUMB_ASSERT(false, "a step has ended with a question");
   }
 
   void on(const file_note::Caller& note) {

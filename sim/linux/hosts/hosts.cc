@@ -141,6 +141,7 @@ class SteppedHost : public Host {
  private:
   void release() {
     if (!at_first_use_) return;
+    run_->supervisor.stop_parking();  // the requests lack the bytes of late files
     for (const auto& [topic, part] : parts_) part->before_first_use();
     std::exchange(at_first_use_, {})();
     send(ToSupervisor::encode(process_note::Release{}));
@@ -179,6 +180,9 @@ class SteppedHost : public Host {
         sim::is_straced(run_->simulation.trace().details(), world_.self)};
     notes.insert(notes.begin(), ToSupervisor::encode(step));
     notes = run_->supervisor.exchange(notes);
+    while (
+        supervisor::file_note::ToSimulator::holds<supervisor::file_note::AskContents>(notes.back()))
+      notes = run_->supervisor.exchange({parts_.at(notes.back().topic)->answer(notes.back())});
     run_->has_stopped = ToSimulator::holds<Stopped>(notes.back());
     return notes;
   }

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <map>
+#include <utility>
 
 #include "sim/linux/hosts/hosts.h"
 #include "sim/linux/protocol/host_protocol.h"
@@ -35,6 +36,8 @@ class Part {
   virtual void before_step() {}
   // With a late disk: a command is about to use it.
   virtual void before_first_use() {}
+  // For a note that interrupts a step. Only a topic with such notes overrides it.
+  virtual Note answer(const Note&) { std::unreachable(); }
   // The host has sent bytes to the network.
   virtual void after_send() {}
   // In an event of the host, in the order of the notes of all topics. It must not suspend.

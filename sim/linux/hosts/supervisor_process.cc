@@ -1,15 +1,16 @@
 #include "sim/linux/hosts/supervisor_process.h"
 
 #include <algorithm>
-#include <cstdlib>
-#include <utility>
-
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <ranges>
+#include <utility>
+
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "nodes/base/parse_number.h"
+#include "sim/linux/protocol/file_notes.h"
 #include "sim/simulated_code.h"
 #include "sim/vitals.h"
 
@@ -44,6 +45,7 @@ void count_cpu_times(const process_note::CpuTimes& times) {
 
 bool ends_answer(const Note& note) {
   return ToSimulator::holds<process_note::Done>(note) ||
+         supervisor::file_note::ToSimulator::holds<supervisor::file_note::AskContents>(note) ||
          ToSimulator::holds<process_note::AllStacks>(note) || ToSimulator::holds<Stopped>(note);
 }
 

@@ -2,10 +2,10 @@
 
 #include <chrono>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
-#include <map>
 #include "sim/linux/hosts/snapshots.h"
 #include "sim/linux/protocol/process_notes.h"
 #include "sim/linux/supervisor/core_follower.h"
@@ -38,7 +38,7 @@ class SupervisorProcess {
   SupervisorProcess(const SupervisorProcess&) = delete;
   ~SupervisorProcess();
 
-  // The answer ends with Done, AllStacks or Stopped.
+  // The answer ends with Done, AllStacks, AskContents or Stopped.
   // REQUIRES: no earlier answer has ended with Stopped.
   std::vector<Note> exchange(const std::vector<Note>& notes);
   // The prefix under which this process finds the files of a node, until the next exchange.

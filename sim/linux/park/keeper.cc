@@ -102,10 +102,9 @@ KeeperCall Keeper::next_call() {
 
 bool Keeper::fork(Descriptor connection) {
   const pid_t child = ::fork();
+  if (child == 0) ::dup2(connection.get(), STDIN_FILENO);
   if (child > 0) connections_[child] = std::move(connection);
-  if (child != 0) return false;
-  ::dup2(connection.get(), STDIN_FILENO);
-  return true;
+  return child == 0;
 }
 
 }  // namespace plumbline::supervisor::park

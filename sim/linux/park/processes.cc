@@ -8,12 +8,12 @@
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <sys/wait.h>
 
 #include <bit>
 #include <filesystem>
-
-#include <sys/wait.h>
 #include <ranges>
+
 #include "sim/linux/inputs/whole_file.h"
 #include "sim/linux/park/memory.h"
 #include "sim/linux/supervisor/linux_numbers.h"

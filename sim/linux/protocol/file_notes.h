@@ -169,10 +169,17 @@ struct Evict {
   std::uint64_t request = 0;
 };
 
-using ToSimulator = Vocabulary<Note::Topic::kFiles, Create, Link, Remove, Rename, Forget, Write,
-                               MappedPage, Resize, Allocate, Punch, ReplaceEnd, SetAttributes,
-                               Touch, SpaceUsed, NoSpace, Read, ReadFailed, WriteFailed, Caller,
-                               StrayWrite, Sync, SyncAll, SyncServers, Wait, Evict, Whiteout>;
+// Interrupts a step, which goes on after the answer, a Contents. No simulated time passes.
+struct AskContents {
+  std::uint64_t id;
+  std::int64_t from;
+};
+
+using ToSimulator =
+    Vocabulary<Note::Topic::kFiles, AskContents, Create, Link, Remove, Rename, Forget, Write,
+               MappedPage, Resize, Allocate, Punch, ReplaceEnd, SetAttributes, Touch, SpaceUsed,
+               NoSpace, Read, ReadFailed, WriteFailed, Caller, StrayWrite, Sync, SyncAll,
+               SyncServers, Wait, Evict, Whiteout>;
 
 template <class FileNote, class... Kinds>
 inline constexpr bool kIsAnyOf = (std::is_same_v<FileNote, Kinds> || ...);
@@ -202,6 +209,11 @@ struct Restore {
   std::vector<Extent> written;
   std::vector<Piece> pieces;  // all other bytes are zeros
   bool has_lost_pages;
+  bool is_late = false;  // it has no pieces; see AskContents
+};
+struct Contents {
+  std::vector<Piece> pieces;
+  std::int64_t rest_from;  // 0 at the end
 };
 struct Condition {
   std::int64_t capacity;
@@ -217,6 +229,6 @@ struct Done {
 };
 
 using ToSupervisor =
-    Vocabulary<Note::Topic::kFiles, Mount, Restore, Link, Condition, Done, Whiteout>;
+    Vocabulary<Note::Topic::kFiles, Mount, Restore, Link, Condition, Done, Whiteout, Contents>;
 
 }  // namespace plumbline::supervisor::file_note

@@ -1,7 +1,8 @@
 #pragma once
 
-#include <array>
 #include <boost/pfr/core.hpp>
+
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>

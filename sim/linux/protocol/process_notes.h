@@ -1,11 +1,11 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include <array>
 #include "sim/linux/debug/frames/frames.h"
 #include "sim/linux/inputs/folder_view.h"
 #include "sim/linux/protocol/core_notes.h"

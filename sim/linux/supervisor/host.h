@@ -1,12 +1,12 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include <map>
 #include "sim/linux/files/disk_roots.h"
 #include "sim/linux/park/renumbering.h"
 #include "sim/linux/protocol/process_notes.h"

@@ -1,12 +1,12 @@
 #pragma once
 
+#include <sys/ptrace.h>
 #include <sys/resource.h>
 
 #include <array>
 #include <string>
 #include <vector>
 
-#include <sys/ptrace.h>
 #include "sim/linux/supervisor/children.h"
 #include "sim/linux/supervisor/filter.h"
 #include "sim/linux/supervisor/tracee.h"

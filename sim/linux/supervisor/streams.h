@@ -9,11 +9,11 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include <span>
 #include "sim/linux/descriptors/descriptor.h"
 #include "sim/linux/park/renumbering.h"
 #include "sim/linux/records/record_splitter.h"

@@ -1,12 +1,12 @@
 #pragma once
 
+#include <algorithm>
 #include <csignal>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <vector>
 
-#include <algorithm>
 #include "sim/linux/threads/scheduler.h"
 
 namespace plumbline::supervisor {

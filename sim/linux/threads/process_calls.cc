@@ -2,11 +2,11 @@
 // exit. An id of the program passes through Program::real_id() before the kernel sees it.
 // Parents, groups and sessions are those of Program::family, never those of the kernel.
 
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include <sys/prctl.h>
 #include <algorithm>
 #include <cerrno>
 #include <csignal>

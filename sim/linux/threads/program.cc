@@ -5,8 +5,8 @@
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-
 #include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <csignal>

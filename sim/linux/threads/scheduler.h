@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -9,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include <algorithm>
 #include "sim/linux/threads/pace.h"
 
 namespace plumbline::supervisor {

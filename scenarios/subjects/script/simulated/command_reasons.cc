@@ -7,10 +7,10 @@
 #include <fstream>
 #include <iterator>
 #include <map>
+#include <ranges>
 #include <sstream>
 #include <utility>
 
-#include <ranges>
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "reports/text.h"

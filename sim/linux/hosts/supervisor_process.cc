@@ -58,6 +58,7 @@ SupervisorProcess::SupervisorProcess(Sharing sharing) {
   keeps_past_ =
       sharing == Sharing::kCommand || (fork_every_ ? *fork_every_ > 0 : sharing == Sharing::kWorld);
   parks_by_itself_ = sharing != Sharing::kCommand;
+  key_ = parks_by_itself_ ? 0 : 1;  // so a command never arrives at the snapshot of a world
   if (!keeps_past_) return;
   for (const Snapshots::Id first : snapshots_->after(0))
     readers_.push_back(snapshots_->read(first));

@@ -32,6 +32,7 @@ class Case(unittest.TestCase):
         self.place = self.enterContext(Place())
         node = shutil.which("node")
         self.place.environment["PATH"] = f"{os.path.dirname(sys.executable)}:/usr/bin:/bin"
+        self.place.environment["PLUMBLINE_EXPLAIN"] = "0"
         shutil.copy(HERE / "server.js", self.place.path)
         shutil.copy(SERVERS / "toy/client.py", self.place.path)
         (self.place.path / "node.sh").write_text(
@@ -97,6 +98,13 @@ class Campaigns(Case):
     def test_a_parked_check_has_the_runs_of_one_that_starts_anew(self):
         self.assertEqual(self.run_with(None, *self.WORK)[0], self.run_with(0, *self.WORK)[0])
 
+    def test_a_check_finds_the_bytes_of_a_large_file_by_each_name(self):
+        setup = ("cd $DATA; for f in a b c; do seq 100000 >$f; truncate -s 2M $f; done;"
+                 "echo end >>a; cksum <a >sum; ln a hard; ln -s b soft; cksum <b >other")
+        check = ("set -e; cd $DATA; cksum <hard | cmp - sum; cksum <soft | cmp - other;"
+                 "[ -e d ] || mv c d; cksum <d | cmp - other")
+        self.run_with(None, "crash", "--setup", setup, "--run=echo 1 >$DATA/x", "--check", check)
+
     def test_a_killed_campaign_leaves_no_process(self):
         self.assertEqual(ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0)
         campaign = self.place.spawn(self.place.programs / "plumbline", "sim", *TOY, FAULTS,
@@ -118,6 +126,7 @@ class Campaigns(Case):
 
 class Long(Case):
     def test_100_forks_of_each_server(self):
+        self.place.environment["READS"] = "after-write"  # of ZooKeeper
         servers = {"C": (f"--server={SERVERS}/redis.sh", "--workload=set"),
                    "Go": (f"--server={SERVERS}/etcd.sh",),
                    "Java": (f"--server={SERVERS}/zookeeper.sh",),

@@ -50,7 +50,7 @@ struct SocketPicture {
   // As sun_path has them.
   std::string name = {};
   std::string peer_name = {};
-  std::size_t piece = 0;  // the unread bytes have come in pieces of this size
+  std::vector<std::size_t> pieces = {};  // the sizes of the writes of its unread bytes
   std::vector<SocketOption> options = {};
 };
 

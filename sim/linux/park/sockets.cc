@@ -14,12 +14,14 @@
 #include <cstring>
 
 #include "nodes/base/little_endian.h"
+#include "sim/linux/protocol/note_encoding.h"
 #include "sim/linux/sockets/socket_end.h"
 
 namespace plumbline::supervisor::park {
 namespace {
 
 using State = SocketPicture::State;
+using Pieces = std::vector<std::size_t>;
 
 constexpr int kStateListening = 10;  // TCP_LISTEN
 constexpr std::size_t kSingleBytesMax = 128;
@@ -69,13 +71,12 @@ std::array<Descriptor, 2> make_pair_of(int type) {
   return {Descriptor(ends[0]), Descriptor(ends[1])};
 }
 
-bool send_pieces(const Descriptor& socket, std::string_view bytes, std::size_t piece) {
-  for (; !bytes.empty(); bytes.remove_prefix(piece)) {
-    if (!std::cmp_equal(::send(socket.get(), bytes.data(), piece, MSG_DONTWAIT | MSG_NOSIGNAL),
-                        piece))
-      return false;
-  }
-  return true;
+bool send_pieces(const Descriptor& socket, std::string_view bytes, const Pieces& pieces) {
+  return std::ranges::all_of(pieces, [&](std::size_t size) {
+    const std::string_view piece = take_prefix(bytes, size);
+    return std::cmp_equal(::send(socket.get(), piece.data(), size, MSG_DONTWAIT | MSG_NOSIGNAL),
+                          size);
+  });
 }
 
 int memory_of(const Descriptor& socket) {
@@ -85,9 +86,9 @@ int memory_of(const Descriptor& socket) {
 }
 
 // Each piece takes memory of its own, and that decides when the sender has to wait.
-int memory_for(std::string_view bytes, std::size_t piece) {
+int memory_for(std::string_view bytes, const Pieces& pieces) {
   const auto [sender, receiver] = make_pair_of(SOCK_STREAM);
-  return send_pieces(sender, bytes, piece) ? memory_of(sender) : -1;
+  return send_pieces(sender, bytes, pieces) ? memory_of(sender) : -1;
 }
 
 const FilePicture* find_socket(std::span<const FilePicture> files, const auto& is_wanted) {
@@ -213,13 +214,17 @@ void SocketReader::read(const Descriptor& socket, const std::string& folder, Fil
       ::recvmsg(socket.get(), &message, MSG_PEEK | MSG_DONTWAIT) == std::ssize(file.bytes) &&
           (message.msg_flags & MSG_CTRUNC) == 0,
       "a socket has unread descriptors");
-  picture.piece = file.bytes.size();
+  const std::size_t size = file.bytes.size();
+  picture.pieces = {size};
   // Each connection to the supervisor has one such byte.
-  if (picture.piece == 1 || !facts_.contains(picture.peer)) return;
-  const int memory = facts_.at(picture.peer).memory;
-  if (memory_for(file.bytes, picture.piece) == memory) return;
-  picture.piece = 1;
-  require_copy(file.bytes.size() <= kSingleBytesMax && memory_for(file.bytes, 1) == memory,
+  if (size == 1 || !facts_.contains(picture.peer)) return;
+  const auto fits = [&](Pieces pieces) {
+    picture.pieces = std::move(pieces);
+    return memory_for(file.bytes, picture.pieces) == facts_.at(picture.peer).memory;
+  };
+  // One write, bytes that wake a thread, or the plug of a SocketEnd.
+  require_copy(fits({size}) || (size <= kSingleBytesMax && fits(Pieces(size, 1))) ||
+                   (size > kSingleBytesMax && fits({1, size - 2, 1})),
                "a socket has unread bytes of several writes");
 }
 
@@ -244,7 +249,7 @@ void make_sockets(HostId host, std::span<const FilePicture> files, std::vector<D
     if (files[i].socket.state != State::kConnected) made[i] = make_unconnected(files[i]);
   }
   const auto fill = [](const FilePicture& receiver, const Descriptor& sender) {
-    require_copy(send_pieces(sender, receiver.bytes, receiver.socket.piece),
+    require_copy(send_pieces(sender, receiver.bytes, receiver.socket.pieces),
                  "a socket is too full");
   };
   for (const auto& [inode, index] : indexes) {
@@ -256,7 +261,7 @@ void make_sockets(HostId host, std::span<const FilePicture> files, std::vector<D
       fill(files[peer->second], own);
       made[peer->second] = std::move(other);
     } else if ((file.ready & POLLERR) != 0) {
-      send_pieces(own, "x", 1);  // a close with unread bytes is a reset
+      send_pieces(own, "x", {1});  // a close with unread bytes is a reset
     }
     made[index] = std::move(own);
   }

@@ -44,33 +44,36 @@ class Case(unittest.TestCase):
         lines = file.read_text("utf-8").split("\n")[:-1] if file.exists() else []
         return [one for one in map(json.loads, lines) if one["type"] == "seed"]
 
-    def run_with(self, forks, *words):
-        """Returns the outcome of each run, and the output."""
-        shutil.rmtree(self.place.path / "out", ignore_errors=True)
+    def plumbline(self, forks, *words):
         self.place.environment.pop("PLUMBLINE_FORKS", None)
         self.place.environment.update({} if forks is None else {"PLUMBLINE_FORKS": str(forks)})
-        ran = self.place.plumbline(*words, "--jobs=1")
-        told = ran.stdout + ran.stderr
-        self.assertEqual(ran.returncode, 0, told)
-        return [(one["seed"], one["trace_hash"], one["events"]) for one in self.results()], told
+        ran = self.place.run(self.place.programs / "plumbline", *words, text=True, timeout=None)
+        self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
+        return ran
+
+    def campaign(self, forks, *words):
+        """Returns the hash and the events of each run, and the output."""
+        shutil.rmtree(self.place.path / "out", ignore_errors=True)
+        ran = self.plumbline(forks, *words, "--jobs=1", "--out=out", "--progress=none")
+        return [(one["trace_hash"], one["events"]) for one in self.results()], ran.stdout
 
     def compare_forks(self, least, *words):
         """Returns the number of moments by their obstacles, with "" for a fork."""
-        words = "sim", *words, "--seeds=1", "--check-determinism=0"
-        plain, _ = self.run_with(0, *words)
-        every = plain[0][2] // (2 * least)
-        while True:
-            forked, told = self.run_with(every, *words)
-            self.assertEqual(forked, plain)
-            self.assertNotIn("in its fork", told)
-            moments = collections.Counter()
-            for count, obstacle in re.findall(
-                    r"^PLUMBLINE_FORKS: (\d+) (?:forks|times no fork: (.*))", told, re.M):
-                moments[obstacle] += int(count)
+        [(trace, events)], _ = self.campaign(0, "sim", *words, "--seeds=1", "--check-determinism=0")
+        scenario = f"--scenario=out/{self.results()[0]['scenario']}.json"
+        for every in (events // (6 * least), events // (16 * least)):
+            ran = self.plumbline(every, "replay", "--seed=1", scenario, "--out=again")
+            self.assertIn(f"trace hash {trace}, {events} events", ran.stdout)
+            self.assertNotIn("in its fork", ran.stderr)
+            # The lines of the preflight come first.
+            counts = ran.stderr.rpartition("PLUMBLINE_FORKS: a run has ended")[2]
+            moments = collections.Counter({
+                obstacle: int(count) for count, obstacle in
+                re.findall(r"^  (\d+) (?:forks|times no fork: (.*))", counts, re.M)})
             if moments[""] >= least:
-                return moments
-            self.assertGreater(every, 1, moments)
-            every //= 2
+                break
+        self.assertGreaterEqual(moments[""], least, moments)
+        return moments
 
 
 class Forks(Case):
@@ -87,23 +90,23 @@ class Campaigns(Case):
 
     def test_seeds_that_share_a_boot_have_the_runs_of_seeds_that_do_not(self):
         words = "sim", *TOY, FAULTS, "--time=2", "--clients=2", "--seeds=4", "--check-determinism=0"
-        shared, told = self.run_with(None, *words)
-        self.assertEqual(shared, self.run_with(0, *words)[0])
-        self.assertEqual(len({trace for _, trace, _ in shared}), 4)
+        shared, told = self.campaign(None, *words)
+        self.assertEqual(shared, self.campaign(0, *words)[0])
+        self.assertEqual(len(set(shared)), 4)
         total, *parts = map(float, re.search(
             r"CPU time: (\S+) s \(servers (\S+) s, clients (\S+) s, probes (\S+) s, "
             r"Plumbline (\S+) s\)", told).groups())
         self.assertAlmostEqual(total, sum(parts), delta=0.3)
 
     def test_a_parked_check_has_the_runs_of_one_that_starts_anew(self):
-        self.assertEqual(self.run_with(None, *self.WORK)[0], self.run_with(0, *self.WORK)[0])
+        self.assertEqual(self.campaign(None, *self.WORK)[0], self.campaign(0, *self.WORK)[0])
 
     def test_a_check_finds_the_bytes_of_a_large_file_by_each_name(self):
         setup = ("cd $DATA; for f in a b c; do seq 100000 >$f; truncate -s 2M $f; done;"
                  "echo end >>a; cksum <a >sum; ln a hard; ln -s b soft; cksum <b >other")
         check = ("set -e; cd $DATA; cksum <hard | cmp - sum; cksum <soft | cmp - other;"
                  "[ -e d ] || mv c d; cksum <d | cmp - other")
-        self.run_with(None, "crash", "--setup", setup, "--run=echo 1 >$DATA/x", "--check", check)
+        self.campaign(None, "crash", "--setup", setup, "--run=echo 1 >$DATA/x", "--check", check)
 
     def test_a_killed_campaign_leaves_no_process(self):
         self.assertEqual(ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0)

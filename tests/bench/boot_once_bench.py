@@ -155,9 +155,9 @@ class Bench:
         shorter = [f"--time={self.scaled(20)}"] if self.scale != 1 else []
         return self.campaign("sim", *words, f"--seeds={self.seeds}", "--explain=0", *shorter)
 
-    def crash(self, setup: str, work: str, check: str, disks_max: int = 0) -> Cost:
-        return self.campaign("crash", "--setup", setup, "--run", work, "--check", check,
-                             "--time-budget=0", disks_max=disks_max)
+    def crash(self, setup: str, work: str, check: str, *words: str, disks_max: int = 0) -> Cost:
+        return self.campaign("crash", "--setup", setup, "--run", work, "--check", check, *words,
+                             disks_max=disks_max)
 
     def link_images(self, *names: str) -> None:
         """Builds each once, from the packages of this machine."""
@@ -198,7 +198,7 @@ def measure_disk(check: str, bench: Bench) -> Cost:
     """The difference between a long work and a short one leaves out the start and the report."""
     runs = []
     for count in (1, 1 + bench.scaled(20)):
-        cost = bench.crash(FIRST_VERSION, RENAMES.format(count=count), check)
+        cost = bench.crash(FIRST_VERSION, RENAMES.format(count=count), check, "--time-budget=0")
         runs.append((cost, len(bench.results())))
     (short, few), (long, many) = runs
     return Cost((long.cpu_seconds - short.cpu_seconds) / (many - few),
@@ -212,7 +212,13 @@ def measure_missing_sync(bench: Bench) -> Cost:
 
 def measure_appends(bench: Bench) -> Cost:
     return bench.crash(": >$DATA/log", APPENDS.format(count=bench.scaled(100_000)), APPENDS_CHECK,
-                       disks_max=bench.scaled(100))
+                       "--time-budget=0", disks_max=bench.scaled(100))
+
+
+def measure_forks(count: int, bench: Bench) -> Cost:
+    """Each disk is a fork of the parked check."""
+    return bench.crash(FIRST_VERSION, RENAMES.format(count=250), SHELL_CHECK,
+                       "--time-budget=0", disks_max=count)
 
 
 def measure_shrink(bench: Bench) -> Cost:
@@ -247,6 +253,8 @@ ROWS: dict[str, tuple[str, Callable[[Bench], Cost]]] = {
                     functools.partial(measure_disk, PYTHON_CHECK)),
     "missing-sync": ("`crash`: renames with one missing sync, to the end", measure_missing_sync),
     "appends": ("`crash`: many appends, to the first disks", measure_appends),
+    "ten-forks": ("`crash`: the first 10 disks", functools.partial(measure_forks, 10)),
+    "many-forks": ("`crash`: the first 1,000 disks", functools.partial(measure_forks, 1000)),
     "shrink": ("`shrink` of a failure of Redis after a loss of power", measure_shrink),
 }
 

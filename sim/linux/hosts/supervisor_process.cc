@@ -69,8 +69,8 @@ SupervisorProcess::~SupervisorProcess() {
   if (fork_every_ && !attempts_.empty()) {
     std::fprintf(stderr, "PLUMBLINE_FORKS: a run has ended\n");
     for (const auto& [obstacle, count] : attempts_)
-      std::fprintf(stderr, "  %d %s%s\n", count, obstacle.empty() ? "forks" : "times no fork: ",
-                   obstacle.c_str());
+      std::fprintf(stderr, "  %d %s%s\n", count,
+                   obstacle.empty() ? "forks" : "times no fork: ", obstacle.c_str());
   }
   if (connection_.get() < 0) return;
   const Note last = ask_aside(ToSupervisor::encode(process_note::Close{}));

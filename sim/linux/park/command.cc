@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 
 #include "sim/linux/park/memory.h"
 #include "sim/linux/supervisor/machine_probe.h"
@@ -14,11 +15,17 @@ using CommandNote = Vocabulary<Note::Topic::kProcesses, Description>;
 
 bool is_clock(const MappingPicture& mapping) { return mapping.path.starts_with("/memfd:clock "); }
 
-// Whether a program of this world has changed what lies at this path of the machine.
-bool has_changed(const std::string& path) {
+// Whether a program of this world may have changed what lies at this path of the machine. The
+// folders that lead to the checkout do not count, because on some machines the run has made them.
+bool has_changed(const std::string& checkout, const std::string& path) {
+  const std::string shown = checkout + "/";
+  if ((!checkout.empty() && path.starts_with(shown)) ||
+      shown.starts_with(path.ends_with('/') ? path : path + "/"))
+    return false;
+  const auto common = std::ranges::mismatch(path, shown).in1 - path.begin();
   return std::ranges::any_of(temporary_folders(), [&](const std::string& folder) {
     if (!path.starts_with(folder + "/")) return false;
-    const std::size_t end = path.find('/', folder.size() + 1);
+    const std::size_t end = path.find('/', std::max<std::size_t>(common, folder.size() + 1));
     const std::string upper =
         layers_of_shared(folder) + "/upper" + path.substr(0, end).substr(folder.size());
     std::error_code missing;
@@ -28,12 +35,13 @@ bool has_changed(const std::string& path) {
   });
 }
 
-bool fits(const Program& program, const Description& parked) {
+bool fits(const Host& host, const Description& parked) {
+  const Program& program = host.program;
   const auto is_taken = [&](const ParkedCommand::ThreadRecord& thread) {
     return program.threads.contains(thread.id) || program.real_pids.contains(thread.id);
   };
   return std::ranges::none_of(parked.threads, is_taken) &&
-         std::ranges::none_of(parked.inputs, has_changed);
+         std::ranges::none_of(parked.inputs, std::bind_front(has_changed, host.checkout));
 }
 
 Thread make_thread(Children& children, const Description& parked,
@@ -139,7 +147,7 @@ bool adopt_command(Host& host, CommandId command, const KeeperAddress& keeper) {
   Program& program = host.program;
   std::map<pid_t, pid_t> copies;
   try {
-    require_copy(fits(program, parked), "it does not fit");
+    require_copy(fits(host, parked), "it does not fit");
     copies = revive(program, command, parked);
   } catch (const NoCopy&) {
     kill_copies(parked.copies);

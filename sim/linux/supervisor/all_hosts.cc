@@ -58,8 +58,8 @@ void add_printed_stacks(Host& host, Note& note) {
 
 AllHosts::Incarnation::Incarnation(const Open& open, const BeginStep& step, std::uint64_t seed,
                                    Kernel& kernel, Children& children)
-    : program(seed, children),
-      host{step.node, open.servers, open.host_folders, open.layouts, program, kernel.state} {
+    : program(seed, children), host{step.node, open.servers, open.host_folders, open.layouts,
+                                    program,   kernel.state, open.view.shown} {
   ++kernel.state.starts;
   program.host = &host;
   if (step.is_straced) program.strace.emplace(program.scheduler, /*is_on_host=*/true);

@@ -93,6 +93,7 @@ struct Host {
   const std::vector<HostLayout>& layouts;  // of all servers
   Program& program;
   KernelState& kernel;
+  std::string checkout = {};  // as the programs see it
   DiskRoots roots = {};
   std::optional<FirstUse> first_use = {};
   std::map<CommandId, Role> roles = {};

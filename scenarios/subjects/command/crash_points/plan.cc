@@ -53,8 +53,8 @@ std::vector<std::size_t> spread(const std::vector<std::size_t>& all) {
   for (std::size_t step = std::bit_ceil(all.size()) / 2; step > 0; step /= 2) {
     for (std::size_t i = step; i + 1 < all.size(); i += 2 * step) order.push_back(all[i]);
   }
-  order.insert(order.begin() + (all.size() > kDisksOfGroupMax ? kDisksOfGroupMax / 2 : 0),
-               all.back());
+  constexpr std::ptrdiff_t kLate = kDisksOfGroupMax / 2;
+  order.insert(order.begin() + (all.size() > kDisksOfGroupMax ? kLate : 0), all.back());
   return order;
 }
 

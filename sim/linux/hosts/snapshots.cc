@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <csignal>
 #include <memory>
+#include <tuple>
 
 #include "nodes/base/assert.h"
 #include "sim/linux/descriptors/close_from.h"

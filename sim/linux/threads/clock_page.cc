@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <tuple>
 
 #include "nodes/base/assert.h"
 #include "sim/linux/protocol/lines.h"

@@ -4,7 +4,7 @@
 
 namespace plumbline::supervisor {
 
-// Whose CPU time that of a command is. Test commands, works and checks count as clients.
+// The role for which a command's CPU time counts. Test commands, works and checks are clients.
 enum class Role : std::uint8_t { kServer, kClient, kProbe };
 
 }  // namespace plumbline::supervisor

@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <fstream>
 #include <initializer_list>
+#include <string_view>
 
 #include "nodes/base/parse_number.h"
 #include "sim/linux/protocol/sdk_paths.h"
@@ -38,9 +39,18 @@ std::filesystem::path link_to_folder(const Thread& thread, int folder) {
   return folder == AT_FDCWD ? fmt::format("/proc/{}/cwd", thread.tid()) : thread.path_of(folder);
 }
 
+// A node has the real /sys, which may have fewer processors. The first one stands for each, when
+// the node asks whether a path exists.
+std::string real_setting(std::string path) {
+  constexpr std::string_view kBeforeNumber = "/sys/devices/system/cpu/cpu";
+  static_assert(kProcessors <= 10);
+  return path.starts_with(kBeforeNumber) ? path.replace(kBeforeNumber.size(), 1, "0") : path;
+}
+
 Path translate_path(const Program& program, const Thread& thread, const std::string& given) {
   fail_unless(!is_unknown_setting(given), ENOENT);
   if (program.host != nullptr && names_sdk_library(given)) return {given, kSdkLibraryPath};
+  if (program.host == nullptr && given.starts_with("/sys/")) return {given, real_setting(given)};
   if (!given.starts_with("/proc/")) return {given, given};
   Path path{given, "/proc"};
   for (const std::string part : std::filesystem::path(given.substr(6))) {
@@ -84,8 +94,14 @@ bool is_hidden(const Program& program, const Path& path) {
          !matches_any(path.below_owner, {"/mounts", "/mountinfo"}) && !text_of(program, path);
 }
 
-Path load_path(const Program& program, const Thread& thread, Word address) {
-  const Path path = translate_path(program, thread, thread.read_text(address));
+Path load_path(const Program& program, const Thread& thread, Word address, int folder = AT_FDCWD) {
+  std::string given = thread.read_text(address);
+  // lscpu opens /proc and /sys, and then names in them. A host's models know such paths already.
+  if (program.host == nullptr && folder != AT_FDCWD && !given.empty()) {
+    const std::string whole = absolute_path(thread, folder, given);
+    if (whole.starts_with("/sys/") || text_of_machine_file(program, whole)) given = whole;
+  }
+  const Path path = translate_path(program, thread, given);
   fail_unless(!is_hidden(program, path), ENOENT);
   return path;
 }
@@ -101,8 +117,13 @@ void open_text(Thread& thread, const std::string& text, int flags) {
 }
 
 bool handle_open(Program& program, Thread& thread, const Call& call, int index) {
-  const Path path = load_path(program, thread, call.args[index]);
+  const int folder = index == 0 ? AT_FDCWD : call.int_arg(0);
+  const Path path = load_path(program, thread, call.args[index], folder);
   const int flags = call.int_arg(index + 1);
+  // Without mounts of its own, a node would list the real processors.
+  fail_unless(program.host != nullptr || !(flags & O_DIRECTORY) || (flags & O_PATH) ||
+                  !path.given.starts_with("/sys/"),
+              EACCES);
   if (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) {
     const bool is_harmless = path.owner != nullptr
                                  ? matches_any(path.below_owner, {"/*", "/fd/*"})
@@ -121,8 +142,7 @@ bool handle_open(Program& program, Thread& thread, const Call& call, int index) 
   // Before its first line, a logger looks for the time zone.
   if (path.given.ends_with("/UTC0") || path.given.ends_with("/zoneinfo.zip"))
     program.scheduler.count_glance();
-  if (program.host == nullptr)
-    refuse_named_pipe(thread, index == 0 ? AT_FDCWD : call.int_arg(0), path.given);
+  if (program.host == nullptr) refuse_named_pipe(thread, folder, path.given);
   pass_path(thread, call, index, path);
   return true;
 }
@@ -192,7 +212,8 @@ Word pass_text(const Thread& thread, const std::string& text) {
 
 bool handle_path_call(Program& program, Thread& thread, const Call& call) {
   const auto look = [&](int index) {
-    pass_path(thread, call, index, load_path(program, thread, call.args[index]));
+    const int folder = index == 0 ? AT_FDCWD : call.int_arg(0);
+    pass_path(thread, call, index, load_path(program, thread, call.args[index], folder));
   };
   switch (call.number) {
     case SYS_open: return handle_open(program, thread, call, 0);

@@ -115,9 +115,11 @@ long attempt_mapping(Program& program, Thread& thread, const Call& call) {
   return result;
 }
 
-void answer_cpuid(user_regs_struct& registers) {
-  const auto [eax, ebx, ecx, edx] = fixed_processor().cpuid(
-      static_cast<std::uint32_t>(registers.rax), static_cast<std::uint32_t>(registers.rcx));
+void answer_cpuid(Thread& thread) {
+  user_regs_struct& registers = thread.change_registers();
+  const auto [eax, ebx, ecx, edx] =
+      fixed_processor().cpuid(static_cast<std::uint32_t>(registers.rax),
+                              static_cast<std::uint32_t>(registers.rcx), thread.processor());
   std::tie(registers.rax, registers.rbx, registers.rcx, registers.rdx) =
       std::tuple(eax, ebx, ecx, edx);
 }
@@ -127,7 +129,7 @@ bool answer_processor_query(Thread& thread) {
   const std::string_view code(reinterpret_cast<const char*>(&word), sizeof word);
   user_regs_struct& registers = thread.change_registers();
   if (code.starts_with(kCpuidTrap)) {
-    answer_cpuid(registers);
+    answer_cpuid(thread);
     registers.rip += kCpuidTrap.size() - 1;
   } else if (code.starts_with(kXgetbvTrap)) {
     registers.rax = fixed_processor().saved_registers();

@@ -6,6 +6,7 @@
 #include <set>
 #include <sstream>
 #include <string_view>
+#include <utility>
 
 #include "sim/linux/inputs/variables.h"
 
@@ -13,9 +14,12 @@ namespace plumbline::supervisor {
 namespace {
 
 constexpr std::uint32_t kExtended = 0x8000'0000;
+constexpr std::uint32_t kTopologyLeaf = 0xb;
 constexpr std::uint32_t kXsaveLeaf = 0xd;
 constexpr std::uint32_t kHasXsave = 1 << 26;
 constexpr std::uint32_t kHasAvx = 1 << 28;
+constexpr std::uint32_t kHasSeveralCores = 1 << 28;                   // "ht"
+constexpr std::uint32_t kCoreBits = std::bit_width(kProcessors - 1);  // of an APIC id
 
 // Each feature is its name in /proc/cpuinfo and its bit. Those of the leaf for XSAVE are in its
 // subleaf 1.
@@ -60,8 +64,17 @@ CpuidResult xsave_area(std::uint32_t component) {
   }
 }
 
+// A core has one thread, and the socket has all cores. A processor's APIC id is its number.
+CpuidResult topology_level(std::uint32_t level, unsigned processor) {
+  switch (level) {
+    case 0: return {0, 1, 0x100, processor};
+    case 1: return {kCoreBits, kProcessors, 0x201, processor};
+    default: return {0, 0, level & 0xff, processor};
+  }
+}
+
 // The caches have 32 KiB, 512 KiB and 8 MiB, with lines of 64 bytes.
-CpuidResult leaf_without_features(std::uint32_t leaf) {
+CpuidResult leaf_without_features(std::uint32_t leaf, std::uint32_t subleaf, unsigned processor) {
   const auto vendor = [](std::uint32_t last_leaf) -> CpuidResult {
     return {last_leaf, four_letters(kVendor, 0), four_letters(kVendor, 8),
             four_letters(kVendor, 4)};
@@ -71,7 +84,9 @@ CpuidResult leaf_without_features(std::uint32_t leaf) {
   };
   switch (leaf) {
     case 0: return vendor(kXsaveLeaf);
-    case 1: return {kSignature, 0x0001'0800};
+    case 1: return {kSignature, processor << 24 | kProcessors << 16 | 0x0800, 0, kHasSeveralCores};
+    case kTopologyLeaf: return topology_level(subleaf, processor);
+    case kXsaveLeaf: return xsave_area(subleaf);
     case kExtended: return vendor(kExtended + 8);
     case kExtended + 1: return {kSignature};
     case kExtended + 2:
@@ -79,12 +94,48 @@ CpuidResult leaf_without_features(std::uint32_t leaf) {
     case kExtended + 4: return {name(0), name(4), name(8), name(12)};
     case kExtended + 5: return {0, 0, 0x2008'0140, 0x2008'0140};
     case kExtended + 6: return {0, 0, 0x0200'6140, 0x0040'8140};
-    case kExtended + 8: return {0x3030};  // addresses have 48 bits
+    case kExtended + 8:
+      return {0x3030, 0, kCoreBits << 12 | (kProcessors - 1)};  // 48-bit addresses
     default: return {};
   }
 }
 
+std::map<std::string, std::string> with_processors(std::map<std::string, std::string> files) {
+  const std::string top = "/sys/devices/system/cpu/";
+  for (const char* name : {"online", "possible", "present"}) files[top + name] = Affinity{}.list();
+  files[top + "kernel_max"] = "63";  // sched_getaffinity returns one word
+  for (unsigned processor = 0; processor < kProcessors; ++processor) {
+    const std::string folder = fmt::format("{}cpu{}/topology/", top, processor);
+    files[folder + "core_id"] = std::to_string(processor);
+    files[folder + "physical_package_id"] = "0";
+    for (const auto& [name, siblings] :
+         {std::pair("core_siblings", Affinity{}), {"thread_siblings", Affinity(1 << processor)}}) {
+      files[folder + name] = fmt::format("{:x}", siblings.mask);
+      files[folder + name + "_list"] = siblings.list();
+    }
+  }
+  return files;
+}
+
 }  // namespace
+
+unsigned Affinity::processor_of(unsigned thread) const {
+  unsigned rest = mask;
+  for (unsigned skipped = thread % std::popcount(mask); skipped > 0; --skipped) rest &= rest - 1;
+  return std::countr_zero(rest);
+}
+
+std::string Affinity::list() const {
+  std::string text;
+  for (unsigned rest = mask; rest != 0;) {
+    const int first = std::countr_zero(rest);
+    const int end = first + std::countr_one(rest >> first);
+    text += fmt::format("{}{}", text.empty() ? "" : ",", first);
+    if (end > first + 1) text += fmt::format("-{}", end - 1);
+    rest = rest >> end << end;
+  }
+  return text;
+}
 
 FixedProcessor::FixedProcessor(const std::string& flags) {
   const std::set<std::string> real = inputs::words_in(flags, "_");
@@ -103,8 +154,9 @@ FixedProcessor::FixedProcessor(const std::string& flags) {
   features_[1].ecx |= (features_[1].ecx & kHasXsave) << 1;  // the kernel has turned it on
 }
 
-CpuidResult FixedProcessor::cpuid(std::uint32_t leaf, std::uint32_t subleaf) const {
-  CpuidResult all = leaf == kXsaveLeaf ? xsave_area(subleaf) : leaf_without_features(leaf);
+CpuidResult FixedProcessor::cpuid(std::uint32_t leaf, std::uint32_t subleaf,
+                                  unsigned processor) const {
+  CpuidResult all = leaf_without_features(leaf, subleaf, processor);
   if (leaf == kXsaveLeaf && subleaf == 0) all.eax = saved_registers();
   if (!features_.contains(leaf) || (leaf == 7 && subleaf != 0) ||
       (leaf == kXsaveLeaf && subleaf != 1))
@@ -119,16 +171,21 @@ std::uint32_t FixedProcessor::saved_registers() const {
 }
 
 std::string FixedProcessor::cpuinfo() const {
-  return fmt::format(
-      "processor\t: 0\nvendor_id\t: {}\ncpu family\t: 23\nmodel\t\t: 1\nmodel name\t: {}\n"
-      "stepping\t: 0\ncpu MHz\t\t: 1000.000\ncache size\t: 512 KB\nphysical id\t: 0\n"
-      "siblings\t: 1\ncore id\t\t: 0\ncpu cores\t: 1\nflags\t\t:{}\n\n",
-      kVendor, kModelName, flags_);
+  std::string text;
+  for (unsigned processor = 0; processor < kProcessors; ++processor) {
+    text += fmt::format(
+        "processor\t: {0}\nvendor_id\t: {1}\ncpu family\t: 23\nmodel\t\t: 1\nmodel name\t: {2}\n"
+        "stepping\t: 0\ncpu MHz\t\t: 1000.000\ncache size\t: 512 KB\nphysical id\t: 0\n"
+        "siblings\t: {3}\ncore id\t\t: {0}\ncpu cores\t: {3}\napicid\t\t: {0}\n"
+        "flags\t\t:{4} ht\n\n",
+        processor, kVendor, kModelName, kProcessors, flags_);
+  }
+  return text;
 }
 
 // Those that servers check have the values that their manuals ask for.
 const std::map<std::string, std::string>& fixed_kernel_files() {
-  static const std::map<std::string, std::string> files = {
+  static const std::map<std::string, std::string> files = with_processors({
       {"/proc/filesystems", "nodev\tsysfs\nnodev\ttmpfs\nnodev\tproc\n\text4"},
       {"/proc/loadavg", "0.00 0.00 0.00 1/1 1"},
       {"/proc/version", fmt::format("Linux version {} {}", kKernelRelease, kKernelVersion)},
@@ -176,9 +233,7 @@ const std::map<std::string, std::string>& fixed_kernel_files() {
       {"/proc/sys/vm/overcommit_ratio", "50"},
       {"/proc/sys/vm/swappiness", "1"},
       {"/proc/sys/vm/zone_reclaim_mode", "0"},
-      {"/sys/devices/system/cpu/online", "0"},
-      {"/sys/devices/system/cpu/possible", "0"},
-      {"/sys/devices/system/cpu/present", "0"}};
+  });
   return files;
 }
 

@@ -11,6 +11,21 @@
 // The machine that each supervised program sees, as values without I/O.
 namespace plumbline::supervisor {
 
+// They are the cores of one socket. Still, only one thread runs at a time.
+inline constexpr unsigned kProcessors = 4;
+
+// The processors on which a thread may run. Invariant: there is at least one.
+struct Affinity {
+  static constexpr std::uint8_t kAll = (1 << kProcessors) - 1;
+
+  // Threads are spread by their ids, and move only when the mask changes.
+  unsigned processor_of(unsigned thread) const;
+  // As the kernel prints it, such as "0,2-3".
+  std::string list() const;
+
+  std::uint8_t mask = kAll;
+};
+
 struct CpuidResult {
   std::uint32_t eax = 0, ebx = 0, ecx = 0, edx = 0;
 };
@@ -23,7 +38,8 @@ class FixedProcessor {
   explicit FixedProcessor(const std::string& flags);
 
   const std::vector<std::string>& missing_features() const { return missing_; }
-  CpuidResult cpuid(std::uint32_t leaf, std::uint32_t subleaf) const;
+  // `processor` is the number of the one that runs the instruction.
+  CpuidResult cpuid(std::uint32_t leaf, std::uint32_t subleaf, unsigned processor) const;
   // What xgetbv returns.
   std::uint32_t saved_registers() const;
   std::string cpuinfo() const;

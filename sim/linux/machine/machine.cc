@@ -48,7 +48,7 @@ std::vector<Word> fixed_auxiliary_vector(std::map<Word, Word> real, Word vdso) {
   // Without a vDSO, a program reads the same times by system calls.
   std::vector<Word> words = {vdso != 0 ? Word{AT_SYSINFO_EHDR} : AT_IGNORE, vdso};
   real[kAtSignalStackMin] = kSignalStackMin;
-  real[AT_HWCAP] = fixed_processor().cpuid(1, 0).edx;
+  real[AT_HWCAP] = fixed_processor().cpuid(1, 0, 0).edx;
   real[AT_HWCAP2] = 0;
   for (const Word type :
        {kAtSignalStackMin, AT_HWCAP,  AT_PAGESZ, AT_CLKTCK, AT_PHDR,     AT_PHENT, AT_PHNUM,
@@ -100,7 +100,7 @@ ThreadSettings& settings_of(Program& program, Thread& thread, ThreadId id) {
   return (id == 0 ? thread : program.threads.at(id)).settings;
 }
 
-// The machine has one processor, and gives no user a real-time policy. Priorities have no effect.
+// The machine gives no user a real-time policy. Priorities have no effect.
 std::optional<long> answer_about_scheduling(Program& program, Thread& thread, const Call& call) {
   const auto& args = call.args;
   const auto settings = [&](int index) -> auto& {
@@ -109,9 +109,15 @@ std::optional<long> answer_about_scheduling(Program& program, Thread& thread, co
   switch (call.number) {
     case SYS_sched_getaffinity:
       fail_unless(args[1] != 0 && args[1] % sizeof(Word) == 0, EINVAL);
-      thread.store<Word>(args[2], 1);
+      thread.store<Word>(args[2], settings(0).affinity.mask);
       return sizeof(Word);
-    case SYS_sched_setaffinity: return thread.load<char>(args[2]) & 1 ? 0 : -EINVAL;
+    case SYS_sched_setaffinity: {
+      const std::uint8_t mask = args[1] == 0 ? 0 : thread.load<char>(args[2]) & Affinity::kAll;
+      Affinity& affinity = settings(0).affinity;
+      fail_unless(mask != 0, EINVAL);
+      affinity.mask = mask;
+      return 0;
+    }
     case SYS_sched_getparam: thread.store(args[1], 0); return 0;
     case SYS_sched_setparam: return thread.load<int>(args[1]) == 0 ? 0 : -EINVAL;
     case SYS_sched_getscheduler: return settings(0).policy;
@@ -175,10 +181,10 @@ bool emulate_instruction(Program& program, Thread& thread) {
     const Word ticks = program.scheduler.read_clock();
     registers.rax = ticks & 0xffffffff;
     registers.rdx = ticks >> 32;
-    if (is_rdtscp) registers.rcx = 0;
+    if (is_rdtscp) registers.rcx = thread.processor();
     thread.is_at_site = true;
   } else if (code.starts_with("\x0f\xa2")) {
-    answer_cpuid(registers);
+    answer_cpuid(thread);
   } else {
     return false;
   }
@@ -196,7 +202,7 @@ bool handle_machine_call(Program& program, Thread& thread, const Call& call) {
       break;
     case SYS_mmap: attempt_mapping(program, thread, call); return true;
     case SYS_getcpu:
-      thread.store(args[0], 0);
+      thread.store(args[0], thread.processor());
       thread.store(args[1], 0);
       break;
     case SYS_uname: thread.store(args[0], name_of_machine(program)); break;

@@ -33,13 +33,14 @@ std::string rewrite_lines(const std::string& path,
 
 std::string status_text(const Program& program, const Thread& thread) {
   const ThreadId parent = program.family.at(thread.process).parent;
+  const Affinity affinity = thread.settings.affinity;
   std::map<std::string, std::string> values = {{"State", "R (running)"},
                                                {"Tgid", std::to_string(thread.process)},
                                                {"Pid", std::to_string(thread.id)},
                                                {"PPid", std::to_string(parent)},
                                                {"TracerPid", "0"},
-                                               {"Cpus_allowed", "1"},
-                                               {"Cpus_allowed_list", "0"},
+                                               {"Cpus_allowed", fmt::format("{:x}", affinity.mask)},
+                                               {"Cpus_allowed_list", affinity.list()},
                                                {"Mems_allowed", "1"}};
   for (const char* name : {"VmPeak", "VmSize", "VmHWM", "VmRSS", "VmData"})
     values[name] = fmt::format("{} kB", kProcessBytes >> 10);
@@ -61,8 +62,7 @@ std::string stat_text(const Program& program, const Thread& thread) {
   std::vector<std::string> fields = stat_fields_of(thread.tid());
   fields.resize(52, "0");
   const auto set = [&](int field, auto value) { fields[field - 1] = fmt::to_string(value); };
-  for (const int counter : {9, 10, 11, 12, 13, 15, 16, 17, 35, 39, 40, 42, 43, 44, 52})
-    set(counter, 0);
+  for (const int counter : {9, 10, 11, 12, 13, 15, 16, 17, 35, 40, 42, 43, 44, 52}) set(counter, 0);
   const Family::Member& process = program.family.at(thread.process);
   set(1, thread.id);
   set(3, 'R');
@@ -78,6 +78,7 @@ std::string stat_text(const Program& program, const Thread& thread) {
   set(25, thread.settings.limits[RLIMIT_RSS].rlim_cur);
   set(28, fields[48 - 1]);  // the kernel's start of the stack depends on its auxiliary vector
   if (thread.id == thread.process) set(38, process.exit_signal);
+  set(39, thread.processor());
   set(41, thread.settings.policy);
   return fmt::format("{}\n", fmt::join(fields, " "));
 }
@@ -119,7 +120,6 @@ bool is_unknown_setting(const std::string& path) {
   const std::string folder = path.ends_with('/') ? path : path + "/";
   const auto has = [&](const std::string& known) { return (known + "/").starts_with(folder); };
   return !has("/proc/sys/kernel/random/boot_id") && !has("/proc/sys/kernel/random/uuid") &&
-         !has("/sys/devices/system/cpu/cpu0") &&
          std::ranges::none_of(fixed_kernel_files(), [&](auto& file) { return has(file.first); });
 }
 
@@ -130,9 +130,11 @@ std::optional<std::string> text_of_machine_file(const Program& program, const st
   if (path == "/proc/cpuinfo") return fixed_processor().cpuinfo();
   if (path == "/proc/uptime") return fmt::format("{}.{:02} 0.00\n", ticks / 100, ticks % 100);
   if (path == "/proc/stat") {
-    return fmt::format(
-        "cpu  0 0 0 {0} 0 0 0 0 0 0\ncpu0 0 0 0 {0} 0 0 0 0 0 0\nctxt 0\nbtime {1}\n", ticks,
-        (program.wall_offset - kUptimeAtStart) / kSecond);
+    std::string text = fmt::format("cpu  0 0 0 {} 0 0 0 0 0 0\n", kProcessors * ticks);
+    for (unsigned processor = 0; processor < kProcessors; ++processor)
+      text += fmt::format("cpu{} 0 0 0 {} 0 0 0 0 0 0\n", processor, ticks);
+    return fmt::format("{}ctxt 0\nbtime {}\n", text,
+                       (program.wall_offset - kUptimeAtStart) / kSecond);
   }
   if (path != "/proc/meminfo") return std::nullopt;
   return fmt::format(

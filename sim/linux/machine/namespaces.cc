@@ -110,9 +110,10 @@ void mount_kernel_files() {
             "protect " + path);
   }
   cover("/sys", "755");
-  fs::create_directories("/sys/devices/system/cpu/cpu0");
   for (const auto& [path, text] : fixed_kernel_files()) {
-    if (path.starts_with("/sys/")) inputs::write_file(path, text + "\n");
+    if (!path.starts_with("/sys/")) continue;
+    fs::create_directories(fs::path(path).parent_path());
+    inputs::write_file(path, text + "\n");
   }
 }
 

@@ -160,7 +160,7 @@ void trap_processor_queries(Program& program, const Thread& thread,
                             const std::vector<Mapping>& mappings);
 // After int3. Returns false unless that stands for cpuid or xgetbv.
 bool answer_processor_query(Thread& thread);
-void answer_cpuid(user_regs_struct& registers);
+void answer_cpuid(Thread& thread);
 std::string maps_text(const Thread& thread);
 
 // dispatch.cc: treats a call as its row of the table says.

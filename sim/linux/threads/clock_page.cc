@@ -54,7 +54,12 @@ void ClockPage::publish(const Scheduler& scheduler, Nanos wall_offset) {
               kUptimeAtStart,
               kWallClocks,
               kWallClocks | kSteadyClocks,
-              0};
+              0,
+              values_->processor};
+}
+
+void ClockPage::publish_processor(unsigned processor) {
+  if (values_ != nullptr) values_->processor = processor;
 }
 
 void ClockPage::note_read(int clock) {

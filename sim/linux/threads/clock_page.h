@@ -55,6 +55,8 @@ class ClockPage {
   // Before the scheduler's thread runs, and after it has stopped.
   void publish(const Scheduler& scheduler, Nanos wall_offset);
   void count_reads(Scheduler& scheduler);
+  // For the library's getcpu, before a thread runs.
+  void publish_processor(unsigned processor);
 
   // For a read by a system call. REQUIRES: 0 <= clock < 64.
   void note_read(int clock);

@@ -249,6 +249,7 @@ void Program::run_thread(Thread& thread) {
     if (thread.waits_for_disk) return;
     PLUMB_ASSERT(!thread.is_in_vfork, std::to_string(thread.id));
     clock_page.publish(scheduler, wall_offset);
+    clock_page.publish_processor(thread.processor());
     const std::optional<int> stop = preempter.run(*this, thread, std::exchange(thread.signal, 0));
     clock_page.count_reads(scheduler);
     if (const auto action = std::exchange(thread.new_child_action, {}))

@@ -43,6 +43,7 @@ struct ThreadSettings {
   int policy = 0;
   int io_priority = 0;
   int dumpable = 1;
+  Affinity affinity = {};
   Limits limits = fixed_limits();
   Identity user = {};
   Identity group = {};
@@ -56,6 +57,9 @@ struct ThreadSettings {
 // A model that lets a thread wait calls Scheduler::wait(), and sets `on_wake`. That function runs
 // once, at the start of the thread's next turn, and may answer the call or begin another wait.
 struct Thread : Tracee {
+  // The one on which it seems to run.
+  unsigned processor() const { return settings.affinity.processor_of(id); }
+
   ThreadId id = 0;
   ThreadId process = 0;    // the id of its first thread
   Word clear_at_exit = 0;  // the futex that pthread_join waits for

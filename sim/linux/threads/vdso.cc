@@ -59,10 +59,13 @@ plumbline_vdso_code:
   ret
 
   .org .Lvdso_code + 256  # getcpu
+  lea -4096(%rip), %rax
+  and $-4096, %rax        # ClockValues
+  mov 64(%rax), %ecx      # processor
   xor %eax, %eax
   test %rdi, %rdi
   jz 1f
-  mov %eax, (%rdi)
+  mov %ecx, (%rdi)
 1:test %rsi, %rsi
   jz 1f
   mov %eax, (%rsi)

@@ -17,6 +17,7 @@ struct ClockValues {
   unsigned long wall_clocks;
   unsigned long known_clocks;
   unsigned long read_clocks;  // the library adds each one that it reads
+  unsigned long processor;    // of the thread that runs
 };
 
 // 1: xchg %rax, %rbx; mov %ebp, %eax; syscall; jmp 1b

@@ -69,6 +69,10 @@ int main() { std::printf("%u\\n", std::random_device()()); }"""
 SHOW_MACHINE = """uname -srvm; cat /proc/cpuinfo /proc/version /proc/filesystems /proc/self/limits \
   /proc/sys/kernel/osrelease /proc/sys/net/core/somaxconn /proc/self/oom_score_adj /proc/self/maps
 ulimit -Ha; umask; getconf -a | grep CACHE; LD_SHOW_AUXV=1 /bin/true | grep -v ID:"""
+COUNT_PROCESSORS = """nproc; getconf _NPROCESSORS_ONLN; getconf _NPROCESSORS_CONF
+grep -c ^processor /proc/cpuinfo; grep -c '^cpu[0-9]' /proc/stat
+cat /sys/devices/system/cpu/online; grep Cpus_allowed /proc/self/status
+taskset -c 0,2-9 sh -c 'nproc; grep Cpus_allowed /proc/self/status'"""
 MAP_LARGE = """
 import ctypes, sys
 mmap = ctypes.CDLL(None).mmap
@@ -103,6 +107,15 @@ class OnNode(Supervised):
                 self.assertEqual(self.python(USE_LIBRARY, under=under),
                                  [f"{FEATURES} 0xa20f 0631c00fa2", "True"])
             self.assertEqual((self.folder / "code.so").read_bytes(), before)
+
+    def test_all_ways_count_four_processors(self):
+        self.assertEqual(self.run_shell(COUNT_PROCESSORS), [
+            "4", "4", "4", "4", "4", "0-3", "Cpus_allowed:\tf", "Cpus_allowed_list:\t0-3",
+            "3", "Cpus_allowed:\td", "Cpus_allowed_list:\t0,2-3"])
+
+    def test_lscpu_finds_four_cores_in_one_socket(self):
+        self.assertEqual(self.run_shell("lscpu -p=cpu,core,socket | grep -v '^#'"),
+                         ["0,0,0", "1,1,0", "2,2,0", "3,3,0"])
 
     def test_a_static_program_sees_the_fixed_processor(self):
         self.build("static", CODE + START, "-static", "-s", has_unwind_table=False)
@@ -149,8 +162,7 @@ class OnNode(Supervised):
 
 class OnHost(OnNode):
     def test_the_files_of_the_machine_are_on_ext4(self):
-        self.assertEqual(self.run_shell("stat -fc %t /usr /proc; lscpu | grep -c '^CPU(s): *1$'"),
-                         ["ef53", "9fa0", "1"])
+        self.assertEqual(self.run_shell("stat -fc %t /usr /proc"), ["ef53", "9fa0"])
 
     def run_shell(self, script, under=()):
         command = f"1:cd {self.folder}; {script}"

@@ -173,13 +173,13 @@ class Chance(Supervised):
         for init in ({"seed": 2}, {"dest": "n1"}, {"start": 1}):
             self.assertEqual(first & set(self.output(self.SOURCES, init=init)), set())
 
-    def test_the_machine_has_one_processor_and_repeats(self):
+    def test_the_machine_has_four_processors_and_repeats(self):
         command = ["sh", "-c", """getconf _NPROCESSORS_ONLN; getconf _NPROCESSORS_CONF; nproc
             grep -c ^processor /proc/cpuinfo
             for name in stat meminfo uptime loadavg $$/stat $$/statm $$/status; do
               cat /proc/$name || exit; done"""]
         lines = self.output(command)
-        self.assertEqual(lines[:4], ["1"] * 4)
+        self.assertEqual(lines[:4], ["4"] * 4)
         self.assertEqual(lines, self.output(command))
 
     def test_a_new_seed_changes_only_the_future(self):

@@ -15,6 +15,7 @@
 #include <sys/sysinfo.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <climits>
 #include <cstdlib>
 #include <cstring>
 
@@ -114,6 +115,49 @@ CASE(counts_of_processors_agree) {
   long count = 0;
   for (const char* at = text_of("/proc/cpuinfo"); (at = strstr(at, "processor\t")); ++at) ++count;
   SHOW(count >= sysconf(_SC_NPROCESSORS_ONLN));
+}
+
+// The processor as the vDSO, the system call, rdtscp and /proc name it, or -1 if they differ.
+static long processor_of_thread() {
+  unsigned of_call = 0;
+  unsigned of_instruction = 0;
+  syscall(SYS_getcpu, &of_call, nullptr, nullptr);
+  __builtin_ia32_rdtscp(&of_instruction);
+  const char* field = strrchr(text_of("/proc/thread-self/stat"), ')');
+  for (int number = 2; number < 39; ++number) field = strchr(field, ' ') + 1;
+  const long own = sched_getcpu();
+  return own == of_call && own == (of_instruction & 0xfff) && own == atol(field) ? own : -1;
+}
+
+static int last_processor = 0;
+
+static bool is_pinned() {
+  cpu_set_t own{};
+  sched_getaffinity(0, sizeof own, &own);
+  return CPU_COUNT(&own) == 1 && CPU_ISSET(last_processor, &own) &&
+         processor_of_thread() == last_processor &&
+         number_after("Cpus_allowed_list:", text_of("/proc/thread-self/status")) == last_processor;
+}
+
+CASE(affinity_reads_back_and_is_inherited) {
+  cpu_set_t all{};
+  sched_getaffinity(0, sizeof all, &all);
+  SHOW(sched_getaffinity(INT_MAX, sizeof all, &all));
+  SHOW(sched_setaffinity(INT_MAX, sizeof all, &all));
+  SHOW(sched_setaffinity(0, 0, &all));
+  last_processor = CPU_SETSIZE - 1;
+  while (!CPU_ISSET(last_processor, &all)) --last_processor;
+  cpu_set_t one{};
+  CPU_SET(last_processor, &one);
+  SHOW(sched_setaffinity(0, sizeof one, &one));
+  SHOW(is_pinned());
+  join(in_thread([] {
+    SHOW(is_pinned());
+    const long any = -1;
+    SHOW(syscall(SYS_sched_setaffinity, gettid(), sizeof any, &any));
+  }));
+  SHOW(is_pinned());
+  SHOW(system("test $(nproc) = 1"));
 }
 
 CASE(machine_has_memory_and_an_uptime) {

@@ -10,7 +10,10 @@ std::vector<std::string> fixed_variables() {
           "PYTHONDONTWRITEBYTECODE=1", "JAVA_TOOL_OPTIONS=-XX:-UsePerfData",
           "DOTNET_EnableDiagnostics=0",
           // A host of .NET would otherwise visit each folder below its own, also those of results.
-          "DOTNET_hostBuilder__reloadConfigOnChange=false"};
+          "DOTNET_hostBuilder__reloadConfigOnChange=false",
+          // These would otherwise spin for a thread that cannot run meanwhile.
+          "OMP_WAIT_POLICY=passive", "OPENBLAS_THREAD_TIMEOUT=4",
+          "DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0"};
 }
 
 std::vector<std::string> program_environment() {

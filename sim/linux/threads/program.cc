@@ -289,10 +289,10 @@ void Program::on_call(Thread& thread) {
   thread.lookups_in_a_row = is_lookup ? std::min(thread.lookups_in_a_row + 1, kLookupsMax) : 0;
   if (is_lookup && thread.lookups_in_a_row < kLookupsMax) {
     scheduler.make_call_instant();
-  } else if (host != nullptr) {
+  } else {
     if (std::exchange(thread.last_call, call.number) != call.number) thread.repeats_of_call = -1;
     ++thread.repeats_of_call;
-    hash_of_calls = combine(combine(hash_of_calls, thread.id), call.number);
+    if (host != nullptr) hash_of_calls = combine(combine(hash_of_calls, thread.id), call.number);
   }
   dispatch_call(*this, thread, call);
 }

@@ -88,8 +88,7 @@ struct Thread : Tracee {
   // For the Preempter. Only stops that the seed decides make a site.
   bool is_at_site = false;
   std::optional<Walk> sequel = {};
-  // Only on a host.
-  Nanos started = 0;
+  Nanos started = 0;  // only on a host
   long last_call = -1;
   long repeats_of_call = 0;
 };

@@ -11,6 +11,7 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "sim/linux/supervisor/calls.h"
+#include "sim/linux/threads/delay_loop.h"
 #include "sim/linux/threads/program.h"
 
 namespace plumbline::supervisor {
@@ -164,6 +165,7 @@ std::optional<int> run_or_spin(Program& program, Thread& thread, int signal, std
     while (thread.is_before_watched_call()) status = thread.run();
     thread.patience.reset();
     if (status >> 16 != PTRACE_EVENT_STOP) return status;
+    if (thread.call().number == -1) skip_delay_loop(thread);
     const auto known = program.spins.known_lengths.find(thread.registers().rip);
     steps = std::max(next_steps, known != program.spins.known_lengths.end() ? known->second : 0);
     if (thread.call().number != -1) steps = 0;  // at the end of a call that passes

@@ -31,10 +31,10 @@ Nanos read_clock(Program& program, const Thread& thread, int clock) {
                       : program.cpu_time_of(program.threads.at(id).process);
 }
 
-// Go's runtime polls with sleeps of 20 µs, each of which costs a step. On a host, such sleeps end
-// later and later while the thread makes no other call.
+// Go's runtime polls with sleeps of 20 µs, each of which costs a step. Such sleeps end later
+// and later while the thread makes no other call.
 Nanos delay_of_sleep(const Program& program, const Thread& thread, Nanos deadline) {
-  if (program.host == nullptr || time_left(program, deadline) > kTimerSlack) return 0;
+  if (time_left(program, deadline) > kTimerSlack) return 0;
   return std::min<Nanos>(thread.repeats_of_call, 4) * 3 * kTimerSlack;
 }
 

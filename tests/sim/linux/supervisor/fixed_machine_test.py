@@ -48,6 +48,36 @@ code.ask.restype = ctypes.c_long
 print(hex(code.ask()), hex(code.same_bytes()), ctypes.string_at(code.data, 5).hex())
 print(signal.SIGSEGV in signal.pthread_sigmask(signal.SIG_BLOCK, []))
 """
+# ask(leaf, subleaf, words) stores ebx, ecx and edx.
+CPUID = """
+  .text
+  .globl ask
+ask:
+  BEGIN
+  push %rbx
+  mov %rdx, %r8
+  mov %edi, %eax
+  mov %esi, %ecx
+  cpuid
+  mov %ebx, (%r8)
+  mov %ecx, 4(%r8)
+  mov %edx, 8(%r8)
+  pop %rbx
+  ret
+  END
+  .section .note.GNU-stack, ""
+"""
+ASK_TOPOLOGY = """
+import ctypes, os
+def ask(leaf, subleaf=0):
+    words = (ctypes.c_uint * 3)()
+    ctypes.CDLL("./code.so").ask(leaf, subleaf, words)
+    return words
+for core in range(4):
+    os.sched_setaffinity(0, [core])
+    ids = ask(1)[0] >> 24, ask(11)[2]
+    print(*ids, ask(1)[0] >> 16 & 255, ask(11, 1)[0], (ask(0x80000008)[1] & 255) + 1)
+"""
 START = """
   .text
   .globl _start
@@ -116,6 +146,14 @@ class OnNode(Supervised):
     def test_lscpu_finds_four_cores_in_one_socket(self):
         self.assertEqual(self.run_shell("lscpu -p=cpu,core,socket | grep -v '^#'"),
                          ["0,0,0", "1,1,0", "2,2,0", "3,3,0"])
+
+    def test_cpuid_counts_four_cores_and_names_that_of_the_thread(self):
+        self.build("code.so", CPUID, "-shared")
+        self.assertEqual(self.python(ASK_TOPOLOGY), [f"{core} {core} 4 4 4" for core in range(4)])
+
+    def test_openmp_does_not_spin(self):
+        lines = self.run_shell("OMP_DISPLAY_ENV=verbose LD_PRELOAD=libgomp.so.1 /bin/true 2>&1")
+        self.assertIn("GOMP_SPINCOUNT = '0'", "".join(lines))
 
     def test_a_static_program_sees_the_fixed_processor(self):
         self.build("static", CODE + START, "-static", "-s", has_unwind_table=False)

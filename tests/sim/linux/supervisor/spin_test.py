@@ -9,6 +9,14 @@ from supervised import SECOND, Supervised
 from support.program import given, main
 
 TIMED = {"timed": True}
+RUN_LOOPS = """
+import ctypes, mmap, sys
+for code, rounds in eval(sys.argv[1]).items():
+    page = mmap.mmap(-1, 4096, prot=7)
+    page.write(bytes.fromhex(code))
+    address = ctypes.addressof(ctypes.c_char.from_buffer(page))
+    print(ctypes.CFUNCTYPE(ctypes.c_long, ctypes.c_long)(address)(rounds))
+"""
 
 
 class Spinner(Supervised):
@@ -34,6 +42,14 @@ class Spins(Spinner):
     def test_a_loop_that_counts_is_not_disturbed(self):
         self.assertEqual(self.output([given.spinner, "count"])[0].split()[:2], ["-1", "30000000"])
         self.repeated_output("count")
+
+    def test_only_a_loop_that_does_nothing_but_pause_is_skipped(self):
+        loops = {"4889f8 f390 48ffc8 75f9 c3": 2**62,  # with dec %rax
+                 "4989f9 f390 4983e901 75f8 4c89c8 c3": 2**62,  # with sub $1, %r9
+                 "f390 4883c7ff 75f8 4889f8 c3": 2**62,  # with add $-1, %rdi
+                 "31c0 ffc0 f390 ffcf 75f8 c3": 3_000_000}  # also increments the result
+        self.assertEqual(self.output([sys.executable, "-Sc", RUN_LOOPS, repr(loops)]),
+                         ["0", "0", "0", "3000000"])
 
     def test_a_search_for_a_spin_does_not_disturb_calls(self):
         self.assertEqual(self.repeated_output("calls")[0], "0")

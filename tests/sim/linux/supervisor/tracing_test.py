@@ -125,6 +125,13 @@ class Time(Supervised):
                 print(time.process_time() > 0.1)"""), init={"timed": True})
             self.assertEqual(lines, ["True"], body)
 
+    def test_a_series_of_tiny_sleeps_takes_few_steps(self):
+        lines = self.output(python("""
+            sleep, count, end = ctypes.CDLL(None).usleep, 0, time.monotonic() + 0.01
+            while time.monotonic() < end: sleep(20); count += 1
+            print(count)"""), init={"timed": True})
+        self.assertLess(int(lines[0]), 25)
+
     def test_a_timer_sends_its_signal_until_it_is_stopped(self):
         lines = self.output(python("""
             libc, timer, Times = ctypes.CDLL(None), ctypes.c_void_p(), ctypes.c_long * 4

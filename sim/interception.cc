@@ -94,7 +94,10 @@ bool Interception::takes_unusual_path(const Machine& machine, std::string_view m
 }
 
 std::optional<PreemptionOrder> Interception::take_preemption_order(const Machine& machine) {
-  return applies_to(machine) ? interceptor_->order_preemption(machine.id) : std::nullopt;
+  if (!applies_to(machine)) return std::nullopt;
+  std::optional<PreemptionOrder> order = interceptor_->order_preemption(machine.id);
+  if (order) order->names_places = engine_.trace.details() != nullptr;
+  return order;
 }
 
 void Interception::note_preemption(const Machine& machine, const Preemption& preemption) {

@@ -221,7 +221,7 @@ constexpr FaultShape kShapes[] = {
      "Rare calls fail, also of open, rename and remove; a node that halts is soon started again.",
      kOnlyIfNamed | kTakesDown, kApplied,
      levels({5'000, 10'000}, {10'000, 30'000}, {30'000, 60'000})},
-    {kPreempt, "preempt", kMom, Targets::kAny, kSpan, 1, kMillion, "single steps a second",
+    {kPreempt, "preempt", kMom, Targets::kAny, kSpan, 1, kMillion, "stops a second",
      "Threads of an unchanged program are stopped between two instructions, and the others run.",
      kOnlyIfNamed},
     {kCrashAtCall, "crash-at-call", kProc, kNodes, kSpan, -kMillion, kMillion,

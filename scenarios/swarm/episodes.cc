@@ -85,10 +85,9 @@ Scenario draw_for_server(const Scenario& scenario, KeyedRandom& random) {
     if (!is_given && (can_wait || fault.trigger) && random.chance(key, 600'000))
       fault.trigger = {.probe = kMoments[random.below(key.of("swarm.probe"), kMoments.size())]};
   }
-  // A plain command has no boot, and all crash points belong to one run.
-  drawn.program->server->shares_boot = scenario.system != kCommandSubject.system &&
-                                       !scenario.has_crash_points() && !boots_anew(random.seed()) &&
-                                       may_share_boot(drawn);
+  // All crash points belong to one run.
+  drawn.program->server->shares_boot =
+      !scenario.has_crash_points() && !boots_anew(random.seed()) && may_share_boot(drawn);
   return drawn;
 }
 

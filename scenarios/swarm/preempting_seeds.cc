@@ -9,7 +9,7 @@
 namespace plumbline::scenarios {
 namespace {
 
-// Single steps a second, for all nodes together. One takes about 15 microseconds of CPU time.
+// Stops of threads a second, for all nodes together. One takes about 15 microseconds of CPU time.
 constexpr std::int64_t kStepsIfNamed = 12'000;
 constexpr std::int64_t kStepsByDefault = 2'000;
 

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/hash.h"
 #include "reports/text.h"
 #include "scenarios/nemesis/nemesis.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/run/preflight.h"
+#include "scenarios/run/sim_run.h"
 #include "scenarios/subjects/command/test_reports.h"
 #include "scenarios/subjects/common/failures/crash_report.h"
 #include "scenarios/subjects/common/failures/failure.h"
@@ -19,8 +21,16 @@ namespace {
 using scenarios::RunResult;
 using scenarios::RunVerdict;
 
+constexpr trace::Kind kStartEnds{"command.start_ends",
+                                 "the start of the preflight ends; the seed decides from here on"};
 // A program may retry a failed call for ever.
 constexpr Duration kRetriesMax = seconds(30);
+
+// Each needs a parked world, so at most eight occur. They include the first and the last.
+std::uint64_t burst_for(std::uint64_t seed, std::uint64_t bursts) {
+  const std::uint64_t count = std::min<std::uint64_t>(bursts, 8);
+  return count == 1 ? 0 : mix(seed) % count * (bursts - 1) / (count - 1);
+}
 
 Errand errand_of_preflight(const PreparedCommand& command) {
   return command.failed_errand().value_or(command.work());
@@ -101,9 +111,13 @@ void CommandCluster::start_everything() {
     if (!scenario().has_crash_points() || (!crashed_ && assertions::may_be_failure(line)))
       tally_.take(host, line);
   };
+  if (scenario().on_hosts().shares_boot && command_->bursts() > 0) {
+    share_start(options);
+  } else {
+    nemesis_->arm();
+  }
   host_.emplace(simulation(), std::move(options),
                 scenario().has_crash_points() && crash().fails_calls);
-  nemesis_->arm();
   const auto end = std::bind_front(&CommandCluster::end_with, this);
   if (is_preflight(scenario())) return host_->begin(errand_of_preflight(*command_), end);
   if (!scenario().has_crash_points()) return host_->begin(command_->work(), end);
@@ -114,6 +128,24 @@ void CommandCluster::start_everything() {
   } else {
     check_power_loss();
   }
+}
+
+// Before its first thread, a runtime may load its libraries for seconds. So the run has the seed
+// and the settings of the preflight up to a drawn burst of threads, and can begin at that snapshot.
+void CommandCluster::share_start(hosts::Options& options) {
+  const sim::Options preflight = command_->options_for(command_->work().name);
+  simulation().take_settings(preflight);
+  random().continue_with(preflight.seed);
+  options.first_seed = preflight.seed;
+  options.on_burst = [this, left = 1 + burst_for(random().seed(), command_->bursts())]() mutable {
+    if (--left != 0) return;
+    host_->hosts()->park();
+    simulation().tell(kStartEnds);
+    simulation().take_settings(scenarios::sim_options({.scenario = scenario()}));
+    random().continue_with(random().seed());
+    nemesis_->arm();
+    host_->hosts()->reseed();
+  };
 }
 
 std::unique_ptr<hosts::Process> CommandCluster::execute(NodeId /*node*/, const std::string& line,

@@ -58,6 +58,7 @@ class CommandCluster final : public scenarios::SimCluster, public programs::Insp
   bool may_start(NodeId /*node*/) const override { return false; }
   std::unique_ptr<Node> make_node(World& world) override { return host_->boot(world); }
 
+  void share_start(hosts::Options& options);
   void check_power_loss();
   void fail_call();
   void add_disk(crash::Afterwards afterwards, sim::DiskState disk);

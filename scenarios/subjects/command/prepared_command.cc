@@ -221,7 +221,9 @@ Status PreparedCommand::run_preflight() {
   Errand trial = work();
   trial.limit = std::min(trial.limit, kTrialOfTest);
   trial.may_last = true;
+  hosts_.on_burst = [this] { ++bursts_; };
   const Outcome outcome = run(trial, &inputs_);
+  hosts_.on_burst = {};
   if (outcome.has_succeeded() && lacks_program(trial, outcome))
     return refuse(trial, "the command ends although one of its programs is missing", outcome, "");
   const bool starts = outcome.end ? !does_not_start(outcome) : outcome.stopped->kind == "hang";

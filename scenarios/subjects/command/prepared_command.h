@@ -33,6 +33,8 @@ class PreparedCommand {
   const std::vector<scenarios::Gap>& gaps() const { return gaps_; }
   const hosts::Options& hosts() const { return hosts_; }
   Errand work() const;
+  // Of a test program: how many bursts of new threads its preflight has had; see hosts::Options.
+  std::uint64_t bursts() const { return bursts_; }
 
   // -- With crash points. The seed of a campaign only chooses the case, so the simulations of all
   // cases have the same options.
@@ -68,6 +70,7 @@ class PreparedCommand {
   std::optional<Errand> failed_;
   Outcome setup_;
   Outcome work_;
+  std::uint64_t bursts_ = 0;
   std::shared_ptr<crash::CallLog> log_;
   std::map<std::pair<std::int64_t, std::int64_t>, std::weak_ptr<crash::CallLog>> recoveries_;
   std::map<bool, crash::Plan> plans_;  // by fails_calls

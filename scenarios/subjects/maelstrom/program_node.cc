@@ -89,7 +89,8 @@ Json ProgramNode::step_members(bool has_message) {
     child_.take_cores();
   }
   if (const auto order = sim::OperatingSystem::of(world_).take_preemption_order()) {
-    Json& list = members["preempt"] = {order->seed, order->steps_per_second};
+    Json& list =
+        members["preempt"] = {order->seed, order->steps_per_second, int{order->names_places}};
     for (const std::uint32_t id : order->spared) list.push_back(id);
   }
   const std::uint64_t future = cluster_.futures_begun();

@@ -141,7 +141,7 @@ int signal_for_dump(const Thread& first) {
 // The program runs without the simulator, so its messages and its calls of the disk get no answer.
 frames::Stacks dump_of(Program& program, ThreadId process, int signal) {
   program.dump.emplace();
-  program.preempter.follow({}, program.scheduler.now());  // its holds would cut the dump short
+  program.preempter.follow({}, program.scheduler);  // its holds would cut the dump short
   const Nanos end = program.scheduler.now() + kDumpTakesAtMost;
   try {
     signal_process(program, process, signal);

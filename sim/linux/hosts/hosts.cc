@@ -93,7 +93,8 @@ class SteppedHost : public Host {
     PLUMB_ASSERT(!run_->running.contains(world.self), "a host boots while it is up");
     run_->running[world.self] = this;
     const std::uint64_t seed = world.random.below(Key("host.seed"), std::uint64_t{1} << 53);
-    send(ToSupervisor::encode(process_note::Start{seed, boot_.first_start.value}));
+    send(ToSupervisor::encode(
+        process_note::Start{seed, boot_.first_start.value, run_->options.on_burst != nullptr}));
     sim::OperatingSystem::of(world).set_resume_handler(
         [this] { send(ToSupervisor::encode(process_note::Resumed{})); });
     parts_[Note::Topic::kSockets] = make_socket_part(link_);
@@ -242,6 +243,7 @@ class SteppedHost : public Host {
     }
     if (done.has_read_clock && run_->options.on_clock_read)
       run_->options.on_clock_read(world_.self, done.has_read_wall_clock);
+    if (done.is_at_burst) run_->options.on_burst();
     if (done.next_deadline_ns && unsent_.empty())
       step_at(std::clamp(Instant{*done.next_deadline_ns} - boot_.clock_offset, now + kStepGapMin,
                          now + kStepGapMax));

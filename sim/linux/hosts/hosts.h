@@ -83,6 +83,9 @@ struct Options {
   std::function<void(NodeId server, const std::string& path)> on_write = {};
   // Called after each step in which a program of the host has read the time.
   std::function<void(NodeId host, bool is_wall_clock)> on_clock_read = {};
+  // With this, a step ends at each *burst*: a new thread or a fork after many calls without one. It
+  // is called after that step, before either thread has gone on.
+  std::function<void()> on_burst = {};
   // Asked at each boot. If so, the trace has a record for each read of that server's files.
   std::function<bool(NodeId server)> has_unread_damage = {};
   // Called just before a change or a sync of a server's disk takes effect, or fails. The disk and

@@ -182,7 +182,7 @@ bool emulate_instruction(Program& program, Thread& thread) {
     registers.rax = ticks & 0xffffffff;
     registers.rdx = ticks >> 32;
     if (is_rdtscp) registers.rcx = thread.processor();
-    thread.is_at_site = true;
+    thread.is_after_call = true;
   } else if (code.starts_with("\x0f\xa2")) {
     answer_cpuid(thread);
   } else {

@@ -79,7 +79,7 @@ std::string stacks_member(const frames::Stacks& stacks) {
   return list.empty() ? "" : R"(,"stacks":[)" + list + "]";
 }
 
-// [seed, steps per second, spared id...]
+// [seed, steps per second, whether it names places, spared id...]
 sim::PreemptionOrder parse_order(std::string_view list) {
   std::vector<std::uint64_t> numbers;
   while (list != "]") {
@@ -88,9 +88,10 @@ sim::PreemptionOrder parse_order(std::string_view list) {
     numbers.push_back(parse_number<std::uint64_t>(list.substr(0, end)).value());
     list.remove_prefix(end);
   }
-  return {numbers.at(0),
-          static_cast<std::int64_t>(numbers.at(1)),
-          {numbers.begin() + 2, numbers.end()}};
+  return {.seed = numbers.at(0),
+          .steps_per_second = static_cast<std::int64_t>(numbers.at(1)),
+          .spared = {numbers.begin() + 3, numbers.end()},
+          .names_places = numbers.at(2) != 0};
 }
 
 // Both ends are the same executable, so these travel as in a note.

@@ -56,6 +56,7 @@ struct BeginStep {
 struct Start {
   std::uint64_t seed;
   std::uint64_t boot;  // differs from that of the last start if the host has lost power since
+  bool stops_at_bursts = false;  // see hosts::Options
 };
 struct ShutDown {};
 // Follows BeginStep alone. No thread runs, and the clocks are ignored.
@@ -194,6 +195,7 @@ struct Done {
   std::optional<std::int64_t> next_deadline_ns = {};
   bool has_read_clock = false;  // in this step
   bool has_read_wall_clock = false;
+  bool is_at_burst = false;
 };
 
 using ToSimulator =

@@ -42,7 +42,8 @@ process_note::Done done_note(const Host& host) {
     if (deadline && (!first || deadline < first)) first = deadline;
   }
   const Word clocks = host.program.clock_page.take_read_clocks();
-  return {host.program.hash_of_calls, first, clocks != 0, (clocks & kWallClocks) != 0};
+  return {host.program.hash_of_calls, first, clocks != 0, (clocks & kWallClocks) != 0,
+          std::exchange(host.program.is_at_burst, false)};
 }
 
 // The run has ended, so the runtimes of a deadlock may now print their stacks.
@@ -202,6 +203,7 @@ void AllHosts::start(const BeginStep& step, const process_note::Start& start) {
   namespaces_.try_emplace(entered_ =
                               step.node);  // only now, because the host may have another root
   one.program.cores = &cores_;
+  if (start.stops_at_bursts) one.program.calls_until_burst = 0;
   one.host.cpu_times = &cpu_times_;
 }
 

@@ -37,8 +37,13 @@ std::string build_filter(Passing passing) {
     const auto number = static_cast<int>(row.number);
     if (number == SYS_fork || number == SYS_vfork) continue;
     if (number == SYS_rt_sigaction) {
-      const scmp_arg_cmp other_signal{0, SCMP_CMP_NE, SIGCHLD, 0};
-      error |= ::seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, number, 1, &other_signal);
+      // A rule can test an argument only once.
+      std::vector<scmp_arg_cmp> others = {{0, SCMP_CMP_LT, SIGTRAP, 0},
+                                          {0, SCMP_CMP_GT, SIGCHLD, 0}};
+      for (Word signal = SIGTRAP + 1; signal < SIGCHLD; ++signal)
+        others.push_back({0, SCMP_CMP_EQ, signal, 0});
+      for (const scmp_arg_cmp& other : others)
+        error |= ::seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, number, 1, &other);
     } else if (treatment.ending == Treatment::kNeverStops) {
       error |= ::seccomp_rule_add(filter, SCMP_ACT_ALLOW, number, 0);
     }
@@ -72,7 +77,7 @@ bool is_watched(const Call& call) {
     case SYS_vfork: return true;
     case SYS_clone:
       return (call.args[0] & CLONE_THREAD) == 0 && row_of(SYS_clone).on_node.lets_pass(call);
-    case SYS_rt_sigaction: return call.args[0] == SIGCHLD;
+    case SYS_rt_sigaction: return call.args[0] == SIGCHLD || call.args[0] == SIGTRAP;
     default: return false;
   }
 }

@@ -116,7 +116,7 @@ class ProcessModel : public Model {
     host_.roles.erase(drop.command);
   }
   void on(const sim::PreemptionOrder& order) {
-    program_.preempter.follow(order, program_.scheduler.now());
+    program_.preempter.follow(order, program_.scheduler);
   }
   void on(const auto&) { PLUMB_ASSERT(false, "a note that frames a step stands within it"); }
 

@@ -84,10 +84,11 @@ void Tracee::begin_watched_call() {
   if (made.args[1] == 0 || made.args[3] != sizeof(Word)) return;
   try {
     using enum Family::ChildAction;
-    const auto [handler, flags] = load<std::array<Word, 2>>(made.args[1]);
-    new_child_action = handler == reinterpret_cast<Word>(SIG_IGN) ? kIgnores
-                       : flags & SA_NOCLDWAIT                     ? kNoWait
-                                                                  : kWaits;
+    const auto action = load<SignalAction>(made.args[1]);
+    if (made.args[0] == SIGTRAP) return static_cast<void>(new_trap_action = action);
+    new_child_action = action.handler == reinterpret_cast<Word>(SIG_IGN) ? kIgnores
+                       : action.flags & SA_NOCLDWAIT                     ? kNoWait
+                                                                         : kWaits;
   } catch (const BadAddress&) {
     return;  // the kernel lets the call fail
   }
@@ -293,6 +294,11 @@ void Tracee::without_signals(const std::function<void()>& work) const {
 }
 
 void Tracee::before_entry(const std::function<void()>& work) {
+  between_instructions(work);
+  answer(0);  // the result of the exec
+}
+
+void Tracee::between_instructions(const std::function<void()>& work) {
   const user_regs_struct entry = registers_;
   const long code = ::ptrace(PTRACE_PEEKTEXT, tid_, entry.rip, 0);
   if (::ptrace(PTRACE_POKETEXT, tid_, entry.rip, kCallsInLoop) != 0)
@@ -304,7 +310,7 @@ void Tracee::before_entry(const std::function<void()>& work) {
   });
   ::ptrace(PTRACE_POKETEXT, tid_, entry.rip, code);
   change_registers() = entry;
-  answer(0);  // the result of the exec
+  answer(static_cast<long>(entry.rax));
 }
 
 long Tracee::inject(const Call& call) {

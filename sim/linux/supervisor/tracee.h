@@ -29,6 +29,14 @@ struct Call {
   }
 };
 
+// As the kernel takes it.
+struct SignalAction {
+  Word handler = 0;
+  Word flags = 0;
+  Word restorer = 0;
+  Word mask = 0;
+};
+
 // Thrown if the program has passed a pointer to nothing.
 struct BadAddress {};
 
@@ -109,6 +117,8 @@ class Tracee {
   // Runs `work`, which may use inject(), before the first instruction of a new executable.
   // REQUIRES: the thread has stopped at an exec.
   void before_entry(const std::function<void()>& work);
+  // The same for a thread that has stopped between two instructions.
+  void between_instructions(const std::function<void()>& work);
   // For a call that does not block.
   long inject(const Call& call);
 
@@ -147,6 +157,7 @@ class Tracee {
   std::optional<Patience> patience = {};
   // Set when the thread changes the action for SIGCHLD. /proc does not show SA_NOCLDWAIT.
   std::optional<Family::ChildAction> new_child_action = {};
+  std::optional<SignalAction> new_trap_action = {};  // the same for SIGTRAP
 
  private:
   void begin_watched_call();

@@ -1,12 +1,15 @@
 #include "sim/linux/threads/preempter.h"
 
-#include <algorithm>
+#include <sys/syscall.h>
+
 #include <string>
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "sim/linux/debug/stacks.h"
+#include "sim/linux/supervisor/machine_probe.h"
 #include "sim/linux/threads/program.h"
+#include "sim/linux/threads/site_sample.h"
 #include "sim/linux/threads/spin.h"
 #include "sim/linux/threads/walker.h"
 
@@ -15,46 +18,122 @@ namespace {
 
 // Most calls are made by the same few functions of a library. The depth of the stack tells their
 // callers apart. Stacks are aligned, to at least 2 KiB in Go, so all threads have the same sites.
-std::uint64_t site_of(const Thread& thread) {
+std::uint64_t site_of_call(const Thread& thread) {
   return combine(mix(thread.registers().rip), thread.registers().rsp % 2'048);
-}
-
-// A parent that only waits for its child, as a shell does, cannot race with it.
-bool has_rival(const Program& program, const Thread& thread) {
-  return std::ranges::any_of(program.threads, [&](const auto& other) {
-    const std::optional<Event> wait = program.scheduler.endless_wait_of(other.first);
-    const bool is_parent = wait && wait->kind == Event::kChild;
-    return other.first != thread.id && (!is_parent || other.second.process == thread.process);
-  });
 }
 
 }  // namespace
 
+void Preempter::follow(const sim::PreemptionOrder& order, Scheduler& scheduler) {
+  plan_.follow(order, scheduler.now());
+  walks_.follow(order, scheduler.now());
+  scheduler.draw_priorities(std::nullopt);
+}
+
 std::optional<int> Preempter::run(Program& program, Thread& thread, int signal) {
   PLUMB_ASSERT(thread.id == program.running_thread, std::to_string(thread.id));
-  const bool is_at_site = std::exchange(thread.is_at_site, false);
-  std::optional<Walk> walk = std::exchange(thread.sequel, {});
-  if (!plan_.is_on() || signal != 0 || !can_walk(thread) || !has_rival(program, thread))
-    return run_to_next_stop(program, thread, signal);
+  const bool is_after_call = std::exchange(thread.is_after_call, false);
+  const bool is_decided = std::exchange(thread.decided_site, 0) == thread.registers().rip;
+  if (plan_.is_on()) plan_.advance(program.scheduler.now(), is_after_call);
+  const bool is_on = plan_.is_on() && program.scheduler.has_rival();
+  if (is_on) prepare(program, thread);
+  const bool may_stop = is_on && signal == 0 && can_walk(thread);
+  if (may_stop && is_after_call && visit_call(program, thread)) return std::nullopt;
+  Breakpoints& breakpoints = *thread.breakpoints;
+  std::optional<int> stop;
+  if (is_decided && signal == 0) stop = breakpoints.step_over(program, thread);
+  if (!stop) {
+    stop = may_stop && breakpoints.has_generated_code ? walk_or_run(program, thread, is_after_call)
+                                                      : run_to_next_stop(program, thread, signal);
+  }
+  while (const auto site = stop ? breakpoints.take_hit(program, thread, *stop) : std::nullopt) {
+    if (visit_breakpoint(program, thread, *site)) return std::nullopt;
+    stop = breakpoints.step_over(program, thread);
+    if (!stop) stop = run_to_next_stop(program, thread, 0);
+  }
+  return stop;
+}
+
+void Preempter::prepare(Program& program, Thread& thread) {
+  // A site is an address, so no seed would repeat.
+  if (!has_fixed_addresses()) throw cannot_preempt("fixed addresses", kRemedyForAddresses);
+  if (plan_.renew_wave()) {
+    visits_of_calls_.clear();
+    const bool has_priorities = plan_.wave().strategy() == Wave::Strategy::kPriorities;
+    program.scheduler.draw_priorities(has_priorities ? std::optional(plan_.wave().key())
+                                                     : std::nullopt);
+  }
+  arm_sample(program, thread, plan_);
+  if (plan_.steps_left() > 0) plan_.charge(thread.breakpoints->arm_resting(thread) / 4);
+}
+
+bool Preempter::visit_call(Program& program, Thread& thread) {
+  const Wave& wave = plan_.wave();
+  const std::uint64_t site = site_of_call(thread);
+  if (!wave.has_call(site)) return false;
+  const std::int64_t visit = visits_of_calls_[site]++;
+  if (!plan_.keeps(wave, symbols::Site::Kind::kSync, site, visit, std::ssize(program.threads)))
+    return false;
+  const std::optional<SitePlan::Switch> change = plan_.visit(wave, site, visit);
+  if (change) preempt(program, thread, *change);
+  return change.has_value();
+}
+
+bool Preempter::visit_breakpoint(Program& program, Thread& thread, Word address) {
+  Breakpoints& breakpoints = *thread.breakpoints;
+  Breakpoints::Site* const site = breakpoints.find(address);
+  if (site == nullptr || !plan_.is_on()) return breakpoints.remove(thread, address), false;
+  if (!program.scheduler.has_rival()) {
+    plan_.charge(1);
+    return breakpoints.rest(thread, address), false;
+  }
+  plan_.charge(SitePlan::kStepsOfVisit);
+  const std::optional<SitePlan::Switch> change = plan_.visit(site->wave, address, site->visits++);
+  if (!plan_.keeps(site->wave, site->kind, address, site->visits, std::ssize(program.threads)))
+    breakpoints.remove(thread, address);
+  if (!change) return false;
+  thread.decided_site = address;
+  preempt(program, thread, *change);
+  return true;
+}
+
+bool Preempter::delay_exit(Program& program, Thread& thread) {
+  if (!plan_.is_on() || !program.scheduler.has_rival() ||
+      std::exchange(thread.has_delayed_exit, true))
+    return false;
+  const std::optional<SitePlan::Switch> change = plan_.visit_exit(thread.id);
+  if (!change) return false;
+  thread.attempt({SYS_getpid});
+  thread.repeat();
+  preempt(program, thread, *change);
+  return true;
+}
+
+std::optional<int> Preempter::walk_or_run(Program& program, Thread& thread, bool is_after_call) {
   const Nanos now = program.scheduler.now();
-  if (is_at_site) walk = plan_.visit(site_of(thread), now);
-  for (; walk && plan_.can_afford(*walk, now); walk = walk->sequel()) {
-    const WalkEnd end = take_walk(program, thread, *walk, plan_.vain_leaps(*walk));
-    plan_.charge(*walk, end.steps, end.kind == WalkEnd::kArrived);
+  std::optional<Walk> walk = std::exchange(thread.sequel, {});
+  if (is_after_call) walk = walks_.visit(site_of_call(thread), now);
+  for (; walk && walks_.can_afford(*walk, now); walk = walk->sequel()) {
+    const WalkEnd end = take_walk(program, thread, *walk, walks_.vain_leaps(*walk));
+    walks_.charge(*walk, end.steps, end.kind == WalkEnd::kArrived);
     if (end.kind == WalkEnd::kStopped) return end.stop;
     if (end.kind == WalkEnd::kGaveUp) break;
-    if (plan_.is_spared(*walk)) continue;
-    preempt(program, thread, *walk);
+    if (walks_.is_spared(*walk)) continue;
+    preempt(program, thread, {walk->id(), walk->hold()});
+    thread.sequel = walk->sequel();
     return std::nullopt;
   }
   return run_to_next_stop(program, thread, 0);
 }
 
-void Preempter::preempt(Program& program, Thread& thread, const Walk& walk) {
-  const symbols::Place place = place_of(program, thread);
-  preemptions_.push_back({walk.id(), thread.id, walk.hold(), place.text(), place.function});
-  program.scheduler.hold(walk.hold());
-  thread.sequel = walk.sequel();
+void Preempter::preempt(Program& program, Thread& thread, const SitePlan::Switch& change) {
+  preemptions_.push_back({change.id, thread.id, change.hold, name_place(thread),
+                          plan_.order().names_places ? place_of(program, thread).function : ""});
+  if (change.hold > 0) {
+    program.scheduler.hold(change.hold);
+  } else {
+    program.scheduler.give_way();
+  }
 }
 
 }  // namespace plumbline::supervisor

@@ -1,11 +1,16 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "sim/linux/protocol/preemption/preemption.h"
+#include "sim/linux/supervisor/tracee.h"
 #include "sim/linux/threads/preemption_plan.h"
+#include "sim/linux/threads/scheduler.h"
+#include "sim/linux/threads/site_plan.h"
 
 namespace plumbline::supervisor {
 
@@ -15,32 +20,43 @@ struct Thread;
 // Carries out the fault `preempt` for the threads of one Program.
 //
 // The scheduler switches threads only at system calls, so it cannot find a race between two
-// instructions. This class stops a thread between calls. When a call returns, the PreemptionPlan
-// may order a Walk: walker.h moves the thread on by a drawn number of instructions, and the
-// scheduler then holds it there. When the hold ends, a sequel of the walk may go on from that
-// place.
+// instructions. This class stops a thread at *sites*: at Breakpoints in the program's own code,
+// after a system call, and before an exit. The SitePlan decides whether the thread is held there,
+// or gives way. Generated code has no breakpoints, so in a process with such code, walks of single
+// steps begin after some calls.
 //
 // Order of calls, in each step: follow() if the simulator has a new order; run() for each turn of a
 // thread, also while the fault is off; take_preemptions() for the answer.
 //
 // Invariants
 //  1. Only the thread that the scheduler has picked is moved or held.
-//  2. A walk begins only at a stop that the seed decides, and never with a signal to deliver. So it
-//     ends at the same instruction in each replay.
-//  3. Each hold is reported once. A walk whose hold the shrinker has removed is still taken and
-//     charged, so that the later walks stay the same.
+//  2. Breakpoints are armed, and walks begin, only at stops that the seed decides. So a thread
+//  stops
+//     at the same instruction in each replay.
+//  3. A breakpoint that stops a thread without a rival stays away until there is one.
+//  4. Each switch is reported once.
 class Preempter {
  public:
-  void follow(sim::PreemptionOrder order, Nanos now) { plan_.follow(std::move(order), now); }
+  void follow(const sim::PreemptionOrder& order, Scheduler& scheduler);
   // Like run_to_next_stop(). It also returns nothing if it has preempted the thread.
   std::optional<int> run(Program& program, Thread& thread, int signal);
+  // For a thread that the filter has stopped before the end of its process. Returns whether it is
+  // held, and will make that call again.
+  bool delay_exit(Program& program, Thread& thread);
   // Those since the last call.
   std::vector<sim::Preemption> take_preemptions() { return std::exchange(preemptions_, {}); }
 
  private:
-  void preempt(Program& program, Thread& thread, const Walk& walk);
+  void prepare(Program& program, Thread& thread);
+  // These two return whether the thread is preempted.
+  bool visit_call(Program& program, Thread& thread);
+  bool visit_breakpoint(Program& program, Thread& thread, Word address);
+  std::optional<int> walk_or_run(Program& program, Thread& thread, bool is_after_call);
+  void preempt(Program& program, Thread& thread, const SitePlan::Switch& change);
 
-  PreemptionPlan plan_;
+  SitePlan plan_;
+  PreemptionPlan walks_;
+  std::map<std::uint64_t, std::int64_t> visits_of_calls_;  // in this wave
   std::vector<sim::Preemption> preemptions_;
 };
 

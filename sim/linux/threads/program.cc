@@ -34,6 +34,7 @@ namespace {
 constexpr ThreadId kIdMin = 5'000'000;
 // A thread that makes more lookups in a row waits for a file, so the time has to pass.
 constexpr int kLookupsMax = 4'096;
+constexpr std::int64_t kCallsBetweenBursts = 300;
 
 // A call may fail after it has waited.
 void fail_call(Thread& thread, int error) {
@@ -115,6 +116,7 @@ void Program::adopt(CommandId command, Thread thread, const Family::Member& proc
     children.add(thread.tid());
     family.adopt(id, process);
   }
+  if (id != thread.process) thread.breakpoints = threads.at(thread.process).breakpoints;
   thread.command = command;
   thread.started = scheduler.now();
   scheduler.add(id);
@@ -171,7 +173,7 @@ void Program::run(const Step& step) {
   children.begin_step();
   if (step.seed) scheduler.set_seed(combine(salt_, *step.seed));
   set_clocks(step.now_ns, step.wall_ns);
-  if (step.preemption) preempter.follow(*step.preemption, scheduler.now());
+  if (step.preemption) preempter.follow(*step.preemption, scheduler);
   streams.standard.at(0).add_input(step.message);
   run_threads();
   children.end_step();
@@ -254,6 +256,8 @@ void Program::run_thread(Thread& thread) {
     clock_page.count_reads(scheduler);
     if (const auto action = std::exchange(thread.new_child_action, {}))
       family.set_child_action(thread.process, *action);
+    if (const auto action = std::exchange(thread.new_trap_action, {}))
+      threads.at(thread.process).trap_action = *action;
     if (!stop) return;
     take_records(*this);
     const int status = *stop;
@@ -282,16 +286,18 @@ void Program::on_call(Thread& thread) {
   if (!std::exchange(thread.traps_cpuid, true)) return trap_cpuid(thread);
   const Call call = thread.call();
   if (host != nullptr && host->first_use && host->first_use->hold(*this, thread, call)) return;
+  if (call.number == SYS_exit_group && preempter.delay_exit(*this, thread)) return;
   scheduler.begin_call();
-  thread.is_at_site = true;
   // Lookups take no time and count in no hash, so that one more moves no later event.
   const bool is_lookup = note_path_of_call(*this, thread, call);
   thread.lookups_in_a_row = is_lookup ? std::min(thread.lookups_in_a_row + 1, kLookupsMax) : 0;
+  thread.is_after_call = !is_lookup;
   if (is_lookup && thread.lookups_in_a_row < kLookupsMax) {
     scheduler.make_call_instant();
   } else {
     if (std::exchange(thread.last_call, call.number) != call.number) thread.repeats_of_call = -1;
     ++thread.repeats_of_call;
+    if (calls_until_burst) --*calls_until_burst;
     if (host != nullptr) hash_of_calls = combine(combine(hash_of_calls, thread.id), call.number);
   }
   dispatch_call(*this, thread, call);
@@ -311,7 +317,11 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   child.scratch = thread.scratch;
   child.vdso = thread.vdso;
   child.auxiliary_vector = thread.auxiliary_vector;
-  child.is_at_site = thread.is_at_site = true;
+  child.is_after_call = thread.is_after_call = true;
+  const bool shares_memory = is_vfork || (flags & CLONE_VM) != 0;
+  child.breakpoints =
+      shares_memory ? thread.breakpoints : std::make_shared<Breakpoints>(*thread.breakpoints);
+  child.trap_action = threads.at(thread.process).trap_action;
   child.traps_cpuid = thread.traps_cpuid;
   child.settings = thread.settings;
   child.creator = flags & CLONE_THREAD ? thread.creator : thread.id;
@@ -328,6 +338,11 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   if (flags & CLONE_CHILD_SETTID) child.store(call.args[3], id);
   if (flags & CLONE_CHILD_CLEARTID) child.clear_at_exit = call.args[3];
   threads.emplace(id, child);
+  if (calls_until_burst && !is_vfork &&
+      *std::exchange(calls_until_burst, kCallsBetweenBursts) <= 0) {
+    is_at_burst = true;
+    scheduler.work_until(scheduler.now() + Scheduler::kStepMax);
+  }
   scheduler.add(id);
   if (flags & CLONE_THREAD) scheduler.end_start();
   scheduler.begin_call();
@@ -345,6 +360,8 @@ void Program::on_exec(Thread& thread) {
   clear_process(thread.process);
   family.execute(thread.process);
   thread.clear_at_exit = 0;
+  thread.breakpoints = std::make_shared<Breakpoints>();
+  if (thread.trap_action.handler != reinterpret_cast<Word>(SIG_IGN)) thread.trap_action = {};
   thread.traps_cpuid = false;
   thread.settings.keeps_privileges = false;
   for (Identity* ids : {&thread.settings.user, &thread.settings.group}) ids->saved = ids->effective;

@@ -17,6 +17,7 @@
 #include "sim/linux/supervisor/launch.h"
 #include "sim/linux/supervisor/streams.h"
 #include "sim/linux/supervisor/tracee.h"
+#include "sim/linux/threads/breakpoints.h"
 #include "sim/linux/threads/clock_page.h"
 #include "sim/linux/threads/family.h"
 #include "sim/linux/threads/preempter.h"
@@ -85,8 +86,12 @@ struct Thread : Tracee {
   int lookups_in_a_row = 0;
   Word vdso = 0;                   // the address of the library of clock_page.h, or 0
   std::vector<Fault> faults = {};  // the last ones that have gone to a handler
+  std::shared_ptr<Breakpoints> breakpoints = std::make_shared<Breakpoints>();  // of its memory
+  SignalAction trap_action = {};  // in the first thread; see breakpoints.h
   // For the Preempter. Only stops that the seed decides make a site.
-  bool is_at_site = false;
+  bool is_after_call = false;
+  bool has_delayed_exit = false;
+  Word decided_site = 0;  // the breakpoint at which it stands
   std::optional<Walk> sequel = {};
   Nanos started = 0;  // only on a host
   long last_call = -1;
@@ -222,6 +227,8 @@ class Program {
   std::map<CommandId, Crash> crashes;
   std::optional<std::string> dump;  // if set, it takes all output; see stacks.h
   std::uint64_t hash_of_calls = 0;
+  std::optional<std::int64_t> calls_until_burst;  // set if steps end there
+  bool is_at_burst = false;
   std::set<std::string> known_inputs;   // see inputs.h
   std::vector<std::string> new_inputs;  // those of them that the simulator has not got yet
 

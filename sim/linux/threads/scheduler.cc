@@ -102,6 +102,15 @@ std::optional<Event> Scheduler::endless_wait_of(ThreadId id) const {
   return waiter->event;
 }
 
+bool Scheduler::has_rival() const {
+  return threads_.size() > waiters_.size() + 1 ||
+         std::ranges::any_of(waiters_, [](const Waiter& waiter) {
+           const Event::Kind kind = waiter.event.kind;
+           return waiter.deadline || (kind != Event::kNone && kind != Event::kFutex &&
+                                      kind != Event::kExec && kind != Event::kChild);
+         });
+}
+
 void Scheduler::check_invariants() const {
   const auto is_suspended = [](const auto& thread) { return !thread.second.is_ready; };
   PLUMB_ASSERT(std::ranges::count_if(threads_, is_suspended) == std::ssize(waiters_));
@@ -142,8 +151,12 @@ std::optional<ThreadId> Scheduler::choose_thread() {
     if (thread.is_ready && thread.is_preferred) return id;
     if (thread.is_ready) ready.push_back(id);
   }
+  if (std::exchange(must_switch_, false) && ready.size() > 1) std::erase(ready, running_);
   if (ready.empty()) return std::nullopt;
-  return ready[pace_.choose_thread(now_, ready.size())];
+  if (!priorities_) return ready[pace_.choose_thread(now_, ready.size())];
+  return std::ranges::min(ready, {}, [&](ThreadId id) {
+    return std::pair(threads_.at(id).dropped, combine(mix(*priorities_), id));
+  });
 }
 
 void Scheduler::end_call(State& thread) {
@@ -154,7 +167,8 @@ void Scheduler::end_call(State& thread) {
   thread.cpu_time += duration;
   ++thread.idle.polls;
   thread.idle.reads_in_a_row = 0;
-  if (const Nanos time = is_preferred ? 0 : pace_.hold_duration(now_); time > 0) hold(time);
+  if (is_preferred || priorities_) return;
+  if (const Nanos time = pace_.hold_duration(now_); time > 0) hold(time);
 }
 
 int Scheduler::wake(const Event& event, int limit) {
@@ -175,6 +189,18 @@ int Scheduler::requeue(const Event& from, const Event& to, int limit) {
 
 void Scheduler::prefer(ThreadId id) {
   threads_.at(id).is_preferred = true;
+  yield();
+}
+
+void Scheduler::draw_priorities(std::optional<std::uint64_t> seed) {
+  priorities_ = seed;
+  for (auto& [id, thread] : threads_) thread.dropped = 0;
+}
+
+void Scheduler::give_way() {
+  threads_.at(running_).dropped = ++drops_;
+  must_switch_ = true;
+  begin_call();
   yield();
 }
 
@@ -218,6 +244,7 @@ void Scheduler::count_log() {
 
 void Scheduler::count_empty_poll() {
   threads_.at(running_).idle.polls += kEmptyPoll;
+  threads_.at(running_).dropped = ++drops_;
   yield();
 }
 

@@ -47,7 +47,7 @@ enum class WokenBy { kEvent, kDeadline, kSignal };
 // the processor until it waits, yields or has made a call that takes time. The seed then picks one
 // of the ready threads, each with the same chance, unless one is preferred for a signal. There are
 // no time slices, because no clock advances while a thread computes. The Preempter can stop a
-// thread between two calls, with hold().
+// thread between two calls, with hold() or give_way(), and can let priorities pick the threads.
 //
 //               wait(), hold(), or a nap
 //     ready ---------------------------------> waiting
@@ -122,6 +122,8 @@ class Scheduler {
   std::optional<Event> wait_of(ThreadId id) const;
   // What the thread waits for, if it has no deadline.
   std::optional<Event> endless_wait_of(ThreadId id) const;
+  // Whether another thread than the running one could run before that one wakes it, or ends.
+  bool has_rival() const;
   // It visits each thread, so the shell calls it once in a step.
   void check_invariants() const;
   // The thread that runs now. It stays the same until it waits or yields. None if all wait, or
@@ -134,6 +136,9 @@ class Scheduler {
   void interrupt(ThreadId id);
   // Lets a ready thread run before the others.
   void prefer(ThreadId id);
+  // With a seed, each thread has a drawn priority, and the highest ready one runs. A thread that
+  // gives way or polls in vain drops below all others.
+  void draw_priorities(std::optional<std::uint64_t> seed);
   // A paused thread can be woken, but does not run.
   void set_paused(ThreadId id, bool is_paused);
   // Whether there was a wake of kFiles since the last call.
@@ -145,6 +150,8 @@ class Scheduler {
   void wait(const Event& event, std::optional<Nanos> deadline = {});
   // The thread loses its processor. Only a signal brings it back sooner.
   void hold(Nanos duration) { suspend({running_, {}, now_ + duration, now_, true}); }
+  // Another thread runs, if one is ready. It takes the time of a call.
+  void give_way();
   // The deadline of the wait that has just begun is a time of the wall clock.
   void follow_wall_clock();
   // If work takes time, the call does, and another thread may run before it returns.
@@ -181,6 +188,7 @@ class Scheduler {
     Idleness idle;
     Nanos nap = 0;
     Nanos cpu_time = 0;
+    std::int64_t dropped = 0;  // the number of the last drop of its priority
   };
   struct Waiter {
     ThreadId id;
@@ -211,6 +219,9 @@ class Scheduler {
   std::vector<Waiter> waiters_;  // longest wait first
   ThreadId running_ = 0;
   bool may_switch_ = true;
+  bool must_switch_ = false;
+  std::optional<std::uint64_t> priorities_;
+  std::int64_t drops_ = 0;
   bool have_files_changed_ = false;
 };
 

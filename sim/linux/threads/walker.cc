@@ -27,11 +27,6 @@ namespace {
 constexpr int kStepsOfBreakpoint = 2;  // to set and to clear one
 constexpr Word kEndOfUserSpace = (Word{1} << 47) - kPageBytes;
 
-Stopped cannot_preempt(const std::string& lack, const std::string& remedy) {
-  return {"cannot-trace", "the fault preempt needs " + lack + ", which this machine lacks; " +
-                              remedy + ", or name other faults with --faults"};
-}
-
 struct Instruction {
   enum Kind {
     kPlain,
@@ -226,14 +221,17 @@ class Walker {
 
 }  // namespace
 
+Stopped cannot_preempt(const std::string& lack, const std::string& remedy) {
+  return {"cannot-trace", "the fault preempt needs " + lack + ", which this machine lacks; " +
+                              remedy + ", or name other faults with --faults"};
+}
+
 // After EINTR, a call such as ppoll has yet to put back the mask that it had replaced.
 bool can_walk(const Thread& thread) {
   return !thread.will_repeat_call() && static_cast<long>(thread.registers().rax) != -EINTR;
 }
 
 WalkEnd take_walk(Program& program, Thread& thread, const Walk& walk, std::set<Word>& vain_leaps) {
-  // A site is an address, so no seed would repeat.
-  if (!has_fixed_addresses()) throw cannot_preempt("fixed addresses", kRemedyForAddresses);
   return Walker(program, thread, vain_leaps).take(walk);
 }
 

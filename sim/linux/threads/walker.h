@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <set>
+#include <string>
 
 #include "sim/linux/threads/preemption_plan.h"
 #include "sim/linux/threads/program.h"
@@ -18,6 +19,8 @@ struct WalkEnd {
   std::optional<int> stop = {};
   int steps = 0;  // what it has cost, in single steps
 };
+
+Stopped cannot_preempt(const std::string& lack, const std::string& remedy);
 
 // Whether the thread will go on at the instruction that its registers name.
 bool can_walk(const Thread& thread);

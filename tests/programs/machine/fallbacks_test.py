@@ -169,6 +169,7 @@ check() { touch "$HERE/state" 2>&- || true
 
 class Preemption(Case):
     THREAD = "import _thread, time; _thread.start_new_thread(time.sleep, (1000,))"
+    GENERATED_CODE = "import mmap; code = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, 7); "
     PTRACE_POKEUSER = 6
 
     def test_the_default_faults_are_not_reduced_without_fixed_addresses(self):
@@ -184,6 +185,8 @@ class Preemption(Case):
         require_hosts(given.plumbline)
         under = forbidding("ptrace", self.PTRACE_POKEUSER)
         self.node(self.THREAD)
+        self.sim(*ECHO, "--faults=preempt", under=under)
+        self.node(self.GENERATED_CODE + self.THREAD)
         self.assertIn("preempt needs breakpoints",
                       self.sim(*ECHO, "--faults=preempt", code=USAGE, under=under))
         self.assertIn("lacks breakpoints", self.plumbline("doctor", "--server", under=under))

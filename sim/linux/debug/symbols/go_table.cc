@@ -37,11 +37,20 @@ class GoTable {
     return std::string(rest.substr(0, rest.find('\0')));
   }
 
+  bool is_known() const { return at(0) == kMagicOfGo118 || at(0) == kMagicOfGo120; }
+  std::uint64_t text_or(std::uint64_t other) const {
+    return header(kText) != 0 ? header(kText) : other;
+  }
+  std::uint64_t function_count() const { return std::min(header(kFunctions), bytes_.size() / 8); }
+  std::string name_of(std::uint64_t function) const {
+    return text_at(header(kNames) + field(function, kName));
+  }
+
   // The index has pairs of a function's start and its entry, and then the end of the last function.
   std::optional<std::uint64_t> find_function(std::uint64_t code) const {
     const std::uint64_t index = header(kIndex);
     std::uint64_t low = 0;
-    std::uint64_t high = std::min(header(kFunctions), bytes_.size() / 8);
+    std::uint64_t high = function_count();
     if (high == 0 || code < at(index) || code >= at(index + 8 * high)) return std::nullopt;
     while (low + 1 < high) {
       const std::uint64_t middle = (low + high) / 2;
@@ -81,18 +90,30 @@ class GoTable {
 std::optional<frames::Frame> find_in_go_table(std::string_view table, std::uint64_t text,
                                               std::uint64_t address) {
   const GoTable go(table);
-  if (go.at(0) != kMagicOfGo118 && go.at(0) != kMagicOfGo120) return std::nullopt;
-  const std::uint64_t stated = go.header(GoTable::kText);
-  const std::uint64_t code = address - (stated != 0 ? stated : text);
+  if (!go.is_known()) return std::nullopt;
+  const std::uint64_t code = address - go.text_or(text);
   const std::optional<std::uint64_t> function = go.find_function(code);
   if (!function) return std::nullopt;
   const std::uint64_t file =
       go.field(*function, GoTable::kUnit) + go.value_of(*function, GoTable::kFileValues, code);
   const std::string path =
       go.text_at(go.header(GoTable::kFiles) + go.at(go.header(GoTable::kUnits) + 4 * file));
-  return frames::Frame{go.text_at(go.header(GoTable::kNames) + go.field(*function, GoTable::kName)),
+  return frames::Frame{go.name_of(*function),
                        path.substr(path.rfind('/') + 1) + ":" +
                            std::to_string(go.value_of(*function, GoTable::kLineValues, code))};
+}
+
+std::vector<GoFunction> functions_in_go_table(std::string_view table, std::uint64_t text) {
+  const GoTable go(table);
+  const std::uint64_t index = go.header(GoTable::kIndex);
+  std::vector<GoFunction> all;
+  for (std::uint64_t i = 0; go.is_known() && i < go.function_count(); ++i) {
+    const std::uint64_t row = index + 8 * i;
+    if (go.at(row + 8) <= go.at(row)) continue;
+    all.push_back({go.text_or(text) + go.at(row), go.at(row + 8) - go.at(row),
+                   go.name_of(index + go.at(row + 4))});
+  }
+  return all;
 }
 
 std::optional<std::uint64_t> start_of_go_code(std::string_view module_data) {

@@ -3,6 +3,7 @@
 #include "sim/linux/debug/symbols/instructions.h"
 
 #include <algorithm>
+#include <cstring>
 
 namespace plumbline::symbols {
 namespace {
@@ -53,19 +54,25 @@ char take_form_in_other_map(CodeReader& reader, int escape) {
   return map == 3 ? 'B' : map == 2 || map == 5 || map == 6 ? 'm' : 'x';
 }
 
-void skip_modrm(CodeReader& reader) {
-  const int modrm = reader.take();
-  const int mod = modrm >> 6;
-  if (mod == 3) return;
-  const int base = (modrm % 8 == 4 ? reader.take() : modrm) % 8;
-  reader.at += mod == 1 ? 1 : mod == 2 || base == 5 ? 4 : 0;
-}
-
 struct Prefixes {
   bool has_short_operand = false;
   bool has_short_address = false;
   bool is_wide = false;
+  bool has_high_base = false;
+  bool has_lock = false;
+  bool has_segment = false;  // of the thread's own storage
 };
+
+// Returns Instruction::base.
+int take_modrm(CodeReader& reader, const Prefixes& prefixes) {
+  const int modrm = reader.take();
+  const int mod = modrm >> 6;
+  if (mod == 3) return Instruction::kNoMemory;
+  const int base = (modrm % 8 == 4 ? reader.take() : modrm) % 8;
+  reader.at += mod == 1 ? 1 : mod == 2 || base == 5 ? 4 : 0;
+  if (mod != 0 || base != 5) return base + (prefixes.has_high_base ? 8 : 0);
+  return modrm % 8 == 5 ? Instruction::kNextInstruction : Instruction::kNoBase;
+}
 
 std::size_t size_of_immediate(char form, const Prefixes& prefixes) {
   const std::size_t operand = prefixes.has_short_operand && !prefixes.is_wide ? 2 : 4;
@@ -100,32 +107,48 @@ template <class Visit>
 std::optional<std::size_t> decode_up_to(std::string_view code, std::size_t at, std::size_t place,
                                         Visit visit) {
   while (at < std::min(place, code.size())) {
-    const std::optional<std::size_t> size = size_of_instruction(code.substr(at));
-    if (!size) return std::nullopt;
+    const std::optional<Instruction> next = decode_instruction(code.substr(at));
+    if (!next) return std::nullopt;
     visit(at);
-    at += *size;
+    at += next->size;
   }
   return at;
 }
 
 }  // namespace
 
-std::optional<std::size_t> size_of_instruction(std::string_view code) {
+std::optional<Instruction> decode_instruction(std::string_view code) {
   CodeReader reader{code.substr(0, kInstructionBytesMax)};
   Prefixes prefixes;
   int opcode = reader.take();
   for (; kPlainForms[opcode] == 'p'; opcode = reader.take()) {
     prefixes.has_short_operand |= opcode == 0x66;
     prefixes.has_short_address |= opcode == 0x67;
+    prefixes.has_lock |= opcode == 0xf0;
+    prefixes.has_segment |= opcode == 0x64 || opcode == 0x65;
     prefixes.is_wide = opcode >> 3 == 9;
+    prefixes.has_high_base = (opcode & 0xf1) == 0x41;
   }
+  const int second = reader.peek();
   char form = kPlainForms[opcode];
   if (form == '>') form = take_form_in_other_map(reader, opcode);
-  if (form == 't') form = (reader.peek() & 0x30) != 0 ? 'm' : opcode == 0xf6 ? 'B' : 'Z';
-  if (form == 'm' || form == 'B' || form == 'Z') skip_modrm(reader);
-  reader.at += size_of_immediate(form, prefixes);
-  if (form == 'x' || reader.at > reader.code.size()) return std::nullopt;
-  return reader.at;
+  if (form == 't') form = (second & 0x30) != 0 ? 'm' : opcode == 0xf6 ? 'B' : 'Z';
+  Instruction found;
+  if (form == 'm' || form == 'B' || form == 'Z') found.base = take_modrm(reader, prefixes);
+  const std::size_t end_of_distance = reader.at + (form == 'd' ? sizeof found.distance : 0);
+  found.size = reader.at + size_of_immediate(form, prefixes);
+  if (form == 'x' || found.size > reader.code.size()) return std::nullopt;
+  if (form == 'd' || found.base == Instruction::kNextInstruction)
+    std::memcpy(&found.distance, &code[end_of_distance - sizeof found.distance], 4);
+  // lea, and the rows of prefetches and nops
+  const bool only_names = opcode == 0x8d || (opcode == 0x0f && (second >> 3 == 3 || second == 0xd));
+  if (only_names || prefixes.has_segment) found.base = Instruction::kNoMemory;
+  found.is_atomic = found.base != Instruction::kNoMemory &&
+                    (prefixes.has_lock || opcode == 0x86 || opcode == 0x87);
+  const int variant = second >> 3 & 7;
+  found.is_branch =
+      opcode == 0xe8 || opcode == 0xe9 || (opcode == 0xff && (variant == 2 || variant == 4));
+  return found;
 }
 
 bool is_instruction_after(std::string_view code, std::size_t start, std::size_t place) {

@@ -53,7 +53,7 @@ class Conformance(Supervised):
         """Each new order has a new budget, and begins a walk at the first visit of each site."""
         node = self.start([given.cases, name], {"seed": seed, "timed": True, **more}, seconds=0)
         seeds = itertools.count(seed << 20)
-        node.run(members=lambda: {"preempt": [next(seeds), 1_000_000]})
+        node.run(members=lambda: {"preempt": [next(seeds), 1_000_000, 0]})
         return node
 
     def compare_preempted(self, name, seed):

@@ -32,6 +32,35 @@ Nanos poll_through_nap(Scheduler& scheduler) {
   return nap;
 }
 
+TEST(SupervisorScheduler, TheHighestThreadRunsUntilItGivesWay) {
+  std::set<ThreadId> highest;
+  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+    Scheduler scheduler = with_threads(3);
+    scheduler.draw_priorities(seed);
+    std::vector<ThreadId> order;
+    for (int turn = 0; turn < 4; ++turn, scheduler.give_way()) {
+      order.push_back(scheduler.next().value());
+      scheduler.yield();
+      EXPECT_EQ(scheduler.next(), order.back());
+    }
+    EXPECT_EQ(std::set(order.begin(), order.end()).size(), 3U);
+    EXPECT_EQ(order.back(), order.front());
+    highest.insert(order.front());
+  }
+  EXPECT_EQ(highest.size(), 3U);
+}
+
+TEST(SupervisorScheduler, AThreadThatOnlyWaitsForALockIsNoRival) {
+  for (const std::optional<Nanos> deadline : {std::optional<Nanos>(), {1'000}}) {
+    Scheduler scheduler = with_threads(2);
+    scheduler.next();
+    EXPECT_TRUE(scheduler.has_rival());
+    scheduler.wait(kLock, deadline);
+    scheduler.next();
+    EXPECT_EQ(scheduler.has_rival(), deadline.has_value());
+  }
+}
+
 TEST(SupervisorScheduler, SeedsRepeatAndReachEachOrder) {
   std::set<std::vector<ThreadId>> orders;
   for (std::uint64_t seed = 0; seed < 50; ++seed) {

@@ -20,8 +20,9 @@ TEST(Instructions, EachEncodingHasItsSize) {
         "\xf3\x0f\x1e\xfa"sv, "\x66\x0f\x38\xdc\xc1"sv, "\x66\x0f\x3a\x44\xc1\1"sv,
         "\xc5\xf8\x77"sv, "\xc5\xfd\x70\xc1\1"sv, "\xc4\xe3\x7d\x18\xc1\1"sv,
         "\x62\xf1\xfe\x48\x6f\x46\1"sv}) {
-    EXPECT_EQ(size_of_instruction(std::string(code) + "\x90\x90"), code.size());
-    EXPECT_FALSE(size_of_instruction(code.substr(0, code.size() - 1)));
+    EXPECT_EQ(decode_instruction(std::string(code) + "\x90\x90").value_or(Instruction()).size,
+              code.size());
+    EXPECT_FALSE(decode_instruction(code.substr(0, code.size() - 1)));
   }
 }
 

@@ -1,5 +1,5 @@
 // What a program could notice of single steps and breakpoints. conformance_test.py also runs each
-// case whose name begins with "stepped_" with a walk after almost each call.
+// case whose name begins with "stepped_" with a new wave, and a walk, after almost each call.
 
 #include <cpuid.h>
 #include <sys/mman.h>
@@ -18,13 +18,15 @@ constexpr long kTrapFlag = 0x100;
 constexpr int kRounds = 40;
 volatile long seen = 0;
 
-// A lone thread is never preempted. Each round begins at a call that stops.
+// A lone thread is never preempted, and only a process with generated code has walks. Each round
+// begins at a call that stops.
 void in_rounds(Body body) {
+  mmap(nullptr, 4096, PROT_READ | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   in_thread([] {
     sigset_t all{};
     sigfillset(&all);
     pthread_sigmask(SIG_BLOCK, &all, nullptr);
-    stay();
+    for (;;) sleep(3'600);
   });
   for (int round = 0; round < kRounds; ++round) {
     usleep(100);

@@ -1,0 +1,141 @@
+#include "sim/linux/threads/site_sample.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cstring>
+#include <map>
+#include <memory>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+#include "sim/linux/descriptors/descriptor.h"
+
+namespace plumbline::supervisor {
+namespace {
+
+// What costs as much as a step.
+constexpr std::int64_t kDecodedBytesOfStep = 1'024;
+constexpr std::int64_t kArmedSitesOfStep = 4;
+constexpr std::int64_t kStepsOfMappings = 8;
+// Neighbours share their pages, each of which the kernel has to copy.
+constexpr std::size_t kFunctionsInRow = 8;
+
+std::string_view name_of_module(std::string_view path) { return path.substr(path.rfind('/') + 1); }
+
+// A mapping of the program's own code, with the bytes of its file.
+struct Module {
+  const Mapping* code;
+  std::shared_ptr<const char> memory;
+  std::string_view file;
+  const symbols::Sites* sites;
+};
+
+std::optional<Module> open_module(const Mapping& code) {
+  if (!code.has_right('x') || !code.has_right('p') || !code.has_file() ||
+      symbols::is_runtime_module(name_of_module(code.name)))
+    return std::nullopt;
+  const Descriptor opened(::open(code.name.c_str(), O_RDONLY | O_CLOEXEC));
+  struct stat file{};
+  if (::fstat(opened.get(), &file) != 0) return std::nullopt;
+  const auto size = static_cast<std::size_t>(file.st_size);
+  // libelf may write to its copy.
+  void* const memory = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_PRIVATE, opened.get(), 0);
+  if (memory == MAP_FAILED) return std::nullopt;
+  const std::string_view bytes(static_cast<const char*>(memory), size);
+  // Without the device, because each boot of a host mounts its files anew.
+  static std::map<std::tuple<ino_t, off_t, time_t, long>, symbols::Sites> known;
+  const auto entry = known.try_emplace(
+      {file.st_ino, file.st_size, file.st_ctim.tv_sec, file.st_ctim.tv_nsec}, bytes);
+  return Module{&code,
+                {bytes.data(), [memory, size](const char*) { ::munmap(memory, size); }},
+                bytes,
+                &entry.first->second};
+}
+
+// Returns its cost, in decoded bytes.
+std::int64_t arm_function(Thread& thread, const Wave& wave, const Module& module,
+                          const symbols::Sites::Function& function) {
+  auto cost = static_cast<std::int64_t>(function.size);
+  thread.breakpoints->is_of_go |= function.is_of_go;
+  for (const auto [offset, kind] : module.sites->find(module.file, function)) {
+    const Word address = module.code->start + offset - module.code->offset;
+    if (address < module.code->start || address >= module.code->end ||
+        !wave.has(kind, address, module.sites->code_bytes()))
+      continue;
+    Word word = 0;
+    module.file.copy(reinterpret_cast<char*>(&word), sizeof word, offset - offset % sizeof word);
+    thread.breakpoints->arm(thread, address, {word, kind, wave});
+    cost += kDecodedBytesOfStep / kArmedSitesOfStep;
+  }
+  return cost;
+}
+
+// Returns the steps that it has spent.
+std::int64_t arm_module(Thread& thread, const Wave& wave, const Module& module,
+                        std::int64_t steps) {
+  constexpr std::uint64_t kPrime = 2'147'483'647;  // so that each row comes once
+  const auto functions = module.sites->functions();
+  const std::size_t rows = (functions.size() + kFunctionsInRow - 1) / kFunctionsInRow;
+  std::int64_t cost = 0;
+  for (std::size_t i = 0; i < rows && cost < steps * kDecodedBytesOfStep; ++i) {
+    const std::size_t first = (wave.draw("first row", rows) + i * kPrime) % rows * kFunctionsInRow;
+    for (std::size_t at = first; at < std::min(first + kFunctionsInRow, functions.size()); ++at)
+      cost += arm_function(thread, wave, module, functions[at]);
+  }
+  return cost / kDecodedBytesOfStep;
+}
+
+}  // namespace
+
+void arm_sample(Program& program, Thread& thread, SitePlan& plan) {
+  Breakpoints& breakpoints = *thread.breakpoints;
+  const bool is_threaded = thread.breakpoints.use_count() > 1;
+  if (breakpoints.wave == plan.wave().key() && (breakpoints.was_threaded || !is_threaded)) return;
+  if (plan.steps_left() <= 0) return;
+  breakpoints.wave = plan.wave().key();
+  breakpoints.was_threaded = is_threaded;
+  breakpoints.mappings = read_mappings(thread.tid());
+  std::erase_if(breakpoints.mappings, [&](const Mapping& one) {
+    return one.start + kPageBytes - thread.vdso <= 2 * kPageBytes;  // the clock is ours
+  });
+  plan.charge(kStepsOfMappings);
+  breakpoints.has_generated_code = std::ranges::any_of(breakpoints.mappings, [](const auto& one) {
+    return one.has_right('x') && (one.name.empty() || one.has_right('s'));
+  });
+  const auto is_shared = [](const auto& one) { return one.has_right('s') && one.has_right('w'); };
+  if (!is_threaded && std::ranges::none_of(breakpoints.mappings, is_shared)) return;
+  program.children.do_aside([&] {
+    std::vector<Module> modules;
+    for (const Mapping& code : breakpoints.mappings) {
+      if (std::optional<Module> one = open_module(code)) modules.push_back(std::move(*one));
+    }
+    // What a small module leaves of its share goes to the larger ones.
+    std::ranges::stable_sort(modules, {}, [](const auto& one) { return one.sites->code_bytes(); });
+    std::int64_t steps = plan.steps_left() / 3;
+    for (std::int64_t left = std::ssize(modules); const Module& module : modules) {
+      const std::int64_t spent = arm_module(thread, plan.wave(), module, steps / left--);
+      steps -= spent;
+      plan.charge(spent);
+    }
+  });
+}
+
+std::string name_place(const Thread& thread) {
+  const Word address = thread.registers().rip;
+  std::vector<Mapping>& mappings = thread.breakpoints->mappings;
+  const auto has_it = [&](const Mapping& one) { return address - one.start < one.end - one.start; };
+  if (std::ranges::none_of(mappings, has_it)) mappings = read_mappings(thread.tid());
+  const auto code = std::ranges::find_if(mappings, has_it);
+  if (code == mappings.end() || !code->has_file()) return fmt::format("{:#x}", address);
+  // Only an executable with fixed addresses lies in the first 4 GiB.
+  const Word start = std::ranges::find(mappings, code->name, &Mapping::name)->start;
+  return fmt::format("{}+{:#x}", name_of_module(code->name),
+                     start >> 32 == 0 ? address : address - start);
+}
+
+}  // namespace plumbline::supervisor

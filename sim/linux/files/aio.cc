@@ -196,7 +196,7 @@ void Aio::carry_out(const std::shared_ptr<Request>& request) {
       require_aligned(file, access, alignment_of(transfer.buffers));
     if (!transfer.is_write) {
       fail_read_by_chance(mirror_, file, access.offset);
-      mirror_.report_read(file, access.offset, access.size);
+      mirror_.prepare_read(file, access.offset, access.size);
       const std::string bytes =
           read_bytes(file.handle, *access.offset, std::min(access.size, file.status.st_size));
       return complete(*request, static_cast<long>(scatter(*thread, transfer, bytes)));

@@ -32,7 +32,10 @@ std::optional<RealFile> attempt_change(Mirror& mirror, Thread& thread, const Cal
   return file;
 }
 
+// The file may become executable, and no call shows what the kernel reads for an exec.
 void change_mode(Mirror& mirror, Thread& thread, const Call& call, const PathArgument& where) {
+  if (mirror.host.may_have_late_files)
+    mirror.fill_late(find_file(mirror.program, thread, call, where));
   if (const auto file = attempt_change(mirror, thread, call, where))
     mirror.report_attributes(*file);
 }

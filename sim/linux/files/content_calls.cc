@@ -59,7 +59,7 @@ bool check_read(Mirror& mirror, Thread& thread, const Call& call) {
   if (access.offset.value_or(position_of(file)) < file.status.st_size)
     require_aligned(file, access, alignment_of(transfer.buffers));
   fail_read_by_chance(mirror, file, access.offset);
-  mirror.report_read(file, access.offset, access.size);
+  mirror.prepare_read(file, access.offset, access.size);
   // All bytes are in memory, so the flags mean nothing. Some kernels refuse them for such a file.
   const auto read = [&thread, call](const file_note::Done& /*done*/) {
     if (has_flags(call)) thread.complete(call.with(5, 0));

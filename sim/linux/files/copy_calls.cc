@@ -39,7 +39,7 @@ bool copy_range(Mirror& mirror, Thread& thread, CopyEnd from, CopyEnd to, Word s
   const auto wanted = static_cast<off_t>(
       std::min<Word>(size_max, std::max(source.status.st_size - start, off_t{4096})));
   fail_read_by_chance(mirror, source, start);
-  mirror.report_read(source, start, wanted);
+  mirror.prepare_read(source, start, wanted);
   std::string bytes = read_bytes(source.handle, start, wanted);
   const Access access{at, std::ssize(bytes)};
   const PlannedWrite write = write_bytes(mirror, thread.process, target, access, std::move(bytes));
@@ -85,7 +85,7 @@ void splice_pipe(Mirror& mirror, Thread& thread, const Call& call, CopyEnd from,
   RealFile target(borrow_descriptor(program, thread, to.descriptor));
   std::optional<off_t> in = from.offset(thread), out = to.offset(thread);
   fail_read_by_chance(mirror, source, in);
-  mirror.report_read(source, in, size);
+  mirror.prepare_read(source, in, size);
   std::optional<PlannedWrite> write;
   if (int waiting = 0; !is_tee && S_ISREG(target.status.st_mode) && target.record != nullptr &&
                        S_ISFIFO(source.status.st_mode) &&

@@ -14,7 +14,6 @@
 
 #include "sim/linux/files/aio.h"
 #include "sim/linux/files/named_pipes.h"
-#include "sim/linux/supervisor/call_table.h"
 #include "sim/linux/supervisor/calls.h"
 
 namespace plumbline::supervisor {
@@ -40,7 +39,6 @@ class FileModel final : public Model {
   explicit FileModel(Host& host) : program_(host.program), mirror_(host) {}
 
   bool handle(Thread& thread, const Call& call) override {
-    if (mirror_.has_late_files()) fill_named_file(thread, call);
     if (call.number == SYS_inotify_add_watch) return add_watch(thread, call);
     if (call.number == SYS_getdents64) {
       list_folder(mirror_, shown_, thread, call);
@@ -90,17 +88,6 @@ class FileModel final : public Model {
   }
 
  private:
-  // Each way to the bytes of a late file begins with its path. None of them is executable.
-  void fill_named_file(const Thread& thread, const Call& call) {
-    if (call.number == SYS_inotify_add_watch)
-      return mirror_.fill_late_files();  // it would see that
-    const CallRow& row = row_of(call.number);
-    const int path = row.path_index();
-    if (path < 0 || row.arguments.at(path) == Argument::kAsked) return;
-    const bool has_folder = path > 0 && row.arguments.at(path - 1) == Argument::kAt;
-    mirror_.fill_if_late(find_file(program_, thread, call, {has_folder ? path - 1 : -1, path}));
-  }
-
   // Only a pipe of this host, because no other host would wake its threads.
   bool open_named_pipe(Thread& thread, const Call& call) {
     if (call.number != SYS_open && call.number != SYS_openat && call.number != SYS_creat)
@@ -124,6 +111,7 @@ class FileModel final : public Model {
     if (file.exists() && file.record == nullptr && !file.path().starts_with(kHostsFolder) &&
         !mirror_.roots().is_of_layout(file.path()))
       return false;
+    mirror_.fill_watched(file);
     return mirror_.has_inotify = true;
   }
 

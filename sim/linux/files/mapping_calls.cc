@@ -72,11 +72,13 @@ void sync_ranges(Mirror& mirror, Thread& thread, std::vector<MappedRange> ranges
 }
 
 void map(Mirror& mirror, bool& has_read_only_mapping, Thread& thread, const Call& call) {
+  // mremap can enlarge a mapping unseen.
+  if ((call.args[3] & MAP_ANONYMOUS) == 0) thread.prepare_unseen_read(call.int_arg(4));
   const long address = attempt_mapping(mirror.program, thread, call);
   if (address < 0 || (call.args[3] & MAP_SHARED) == 0) return;
   const RealFile file = find_file(mirror.program, thread, call, {.folder = 4});
   if (file.record == nullptr) return;
-  mirror.report_read(file, static_cast<std::int64_t>(call.args[5]), call.args[1]);
+  mirror.prepare_read(file, static_cast<std::int64_t>(call.args[5]), call.args[1]);
   if (call.args[2] & PROT_WRITE) return mirror.watch_pages(file);
   has_read_only_mapping = true;
 }

@@ -58,7 +58,10 @@ Mirror::Mirror(Host& host)
 }
 
 // The files of /dev/shm stay until a loss of power.
-Mirror::~Mirror() { remove_records_of(host.node, /*kept_device=*/shared_memory_); }
+Mirror::~Mirror() {
+  remove_records_of(host.node, /*kept_device=*/shared_memory_);
+  if (host.may_have_late_files) program.children.before_unseen_read = {};
+}
 
 void Mirror::follow_fork(const Renumbering& numbers) {
   shared_memory_ = numbers.device(shared_memory_);
@@ -76,6 +79,11 @@ void Mirror::on(const file_note::Mount& mount) {
   writes_until_failure_ = mount.failing_write;
   fails_for_space_ = mount.fails_for_space;
   reports_callers_ = mount.reports_callers;
+  host.may_have_late_files = mount.may_have_late_files;
+  if (!mount.may_have_late_files) return;
+  program.children.before_unseen_read = [this](const std::string& path) {
+    if (!late_.empty()) fill_late(find_file(path));
+  };
 }
 
 void Mirror::report_caller() {
@@ -201,18 +209,22 @@ void Mirror::touch(RealFile& file) {
 void Mirror::report_write(RealFile& file, std::int64_t offset, std::string bytes) {
   if (const std::uint64_t id = id_of(file); id != 0 && !bytes.empty()) {
     space.take(*file.record, offset, offset + std::ssize(bytes));
+    forget_late(file, offset, offset + std::ssize(bytes));
     send(file_note::Write{id, offset, std::move(bytes), has_tag(file, kDirect)});
   }
   touch(file);
 }
 
-void Mirror::report_read(const RealFile& file, std::optional<std::int64_t> offset,
-                         std::uint64_t size) {
-  if (!reports_reads_ || id_of(file) == 0) return;
+void Mirror::prepare_read(const RealFile& file, std::optional<std::int64_t> offset,
+                          std::uint64_t size) {
+  const std::uint64_t id = id_of(file);
+  if (id == 0 || (!reports_reads_ && !late_.contains(id))) return;
   const std::int64_t from = offset ? *offset : position_of(file);
   if (from < 0 || from > file.status.st_size) return;
   const auto count = std::min(size, static_cast<std::uint64_t>(file.status.st_size - from));
-  send(file_note::Read{id_of(file), {from, from + static_cast<std::int64_t>(count)}});
+  const std::int64_t to = from + static_cast<std::int64_t>(count);
+  fill_late(file, from, to);
+  if (reports_reads_) send(file_note::Read{id, {from, to}});
 }
 
 void Mirror::report_size(RealFile& file, std::int64_t size) {
@@ -220,6 +232,7 @@ void Mirror::report_size(RealFile& file, std::int64_t size) {
   const std::uint64_t id = id_of(file);
   if (id == 0) return;
   send(file_note::Resize{id, size});
+  forget_late(file, size, INT64_MAX);
   if (size > file.status.st_size) return;
   const Blocks before = file.record->preallocated;
   space.give_back(*file.record, size);
@@ -270,6 +283,7 @@ void Mirror::forget_closed_files() {
     space.give_back_number(file.record->number);
     remove_record(file.status);
     mapped_.erase(id);
+    late_.erase(id);
     held_.erase(id);
     return true;
   });

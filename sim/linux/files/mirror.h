@@ -35,11 +35,14 @@ namespace plumbline::supervisor {
 //  4. report_space() at the end of each step, and report_all_pages() before the host ends.
 //
 // Invariants
-//  1. After each call, the disk's cache has the names and bytes of the real files, except for late
-//     files, and for pages that a mapping has changed since their last report.
+//  1. After each call, the disk's cache has the names and bytes of the real files, except for the
+//     missing bytes of late files, and for pages that a mapping has changed since their last
+//     report.
 //  2. A file keeps its id, its number and its space while it has a name or a process has it open.
 //  3. `held_` has exactly the files of `mapped_` and `nameless_`.
 //  4. Each request is answered at most once. A thread waits for one answer at a time.
+//  5. No call has seen or changed a missing byte, so the disk has it without the notes of this
+//  step.
 class Mirror {
  public:
   using Then = std::function<void(const file_note::Done&)>;
@@ -55,10 +58,13 @@ class Mirror {
     if (file_note::kHasCaller<FileNote> && reports_callers_) report_caller();
     host.notes.push_back(file_note::ToSimulator::encode(note));
   }
-  // A late file is a hole until a call first names it, so an unused one costs nothing.
-  bool has_late_files() const { return !late_.empty(); }
-  void fill_if_late(const RealFile& file);
-  void fill_late_files();
+  // A *late* file begins as a hole, and gets its bytes when a call may see them. So it costs only
+  // what programs read of it. These do nothing for any other file.
+  void fill_late(const RealFile& file, std::int64_t from = 0, std::int64_t to = INT64_MAX);
+  // For a file or folder that inotify is about to watch, which would report a later filling.
+  void fill_watched(const RealFile& file);
+  // The program has changed these bytes, so the real file has them.
+  void forget_late(const RealFile& file, std::int64_t from, std::int64_t to);
   bool has_requests() const { return !requests_.empty(); }
   void follow_fork(const Renumbering& numbers);
   // At the end of a step.
@@ -89,8 +95,9 @@ class Mirror {
   // Sets the time of the last change to now.
   void touch(RealFile& file);
   void report_write(RealFile& file, std::int64_t offset, std::string bytes);
-  // Only after damage to the disk. Without an offset, the read begins at the file's position.
-  void report_read(const RealFile& file, std::optional<std::int64_t> offset, std::uint64_t size);
+  // Before each read: fills a late file, and reports the read after damage to the disk. Without an
+  // offset, the read begins at the file's position.
+  void prepare_read(const RealFile& file, std::optional<std::int64_t> offset, std::uint64_t size);
   void report_size(RealFile& file, std::int64_t size);
   // After one of the file's names has been removed. `file` is from before that.
   void release(const RealFile& file);
@@ -100,7 +107,7 @@ class Mirror {
   std::int64_t count_fitting(const RealFile& file, std::int64_t from, std::int64_t to);
   // Throws ENOSPC unless `fits`.
   void require_space(const RealFile& file, bool fits);
-  bool must_see_reads() const { return read_error_ppm_ > 0 || reports_reads_; }
+  bool must_see_reads() const { return read_error_ppm_ > 0 || reports_reads_ || !late_.empty(); }
   // Counts a write, and begins the failure that is planned for it. False if that is EIO.
   bool begin_write(const RealFile& file);
   bool has_observer() const { return has_observer_; }
@@ -180,7 +187,7 @@ class Mirror {
   std::map<std::uint64_t, Descriptor> copied_up_;
   std::uint64_t order_of_names_ = 0;
   std::map<std::uint64_t, std::string> restored_;  // paths by id
-  std::set<std::uint64_t> late_;
+  std::map<std::uint64_t, Blocks> late_;           // the missing bytes, by id
   std::uint64_t last_id_ = 0;
   // By id.
   std::map<std::uint64_t, Held> held_;

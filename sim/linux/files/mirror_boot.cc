@@ -1,18 +1,22 @@
 // The part of Mirror that makes the real files equal to the disk, at the start of a host.
 //
-// Invariant: no program of the host has used a file before it gets its bytes.
+// Invariant: no program of the host sees a byte of a file before the real file has it.
 
 #include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
+#include <optional>
 
 #include "nodes/base/assert.h"
 #include "sim/linux/files/mirror.h"
 
 namespace plumbline::supervisor {
 namespace {
+
+// A late file gets its bytes in aligned pieces. Larger notes would need new memory each time.
+constexpr std::int64_t kLatePieceBytes = 64 << 10;
 
 // The image or the machine may have something under this name.
 void clear_name(const std::string& path) {
@@ -69,12 +73,12 @@ void Mirror::on(const file_note::Restore& restore) {
   if (!S_ISREG(file.status.st_mode)) return;
   const Descriptor writable = file.reopen(O_WRONLY);
   write_pieces(writable, restore.pieces);
-  if (restore.is_late) late_.insert(restore.id);
   check(::ftruncate(writable.get(), restore.size) == 0);
   // A write clears these bits.
   if (attributes.mode & (S_ISUID | S_ISGID))
     check(::fchmod(writable.get(), attributes.mode & ALLPERMS) == 0);
   for (const auto [from, to] : restore.written) space.take(record, from, to);
+  if (restore.is_late) late_[restore.id] = record.blocks & Blocks::interval_type(0, restore.size);
   for (const auto [from, to] : attributes.preallocated)
     space.take(record, from, to, /*is_preallocated=*/true);
 }
@@ -89,23 +93,38 @@ void Mirror::on(const file_note::Link& link) {
 
 void Mirror::on(const file_note::Contents&) { PLUMB_ASSERT(false, "nobody has asked for these"); }
 
-void Mirror::fill_if_late(const RealFile& file) {
+void Mirror::fill_late(const RealFile& file, std::int64_t from, std::int64_t to) {
   const std::uint64_t id = id_of(file);
-  if (late_.erase(id) == 0) return;
-  const Descriptor writable = file.reopen(O_WRONLY);
-  file_note::Contents contents{};
-  do {
-    send_notes(STDIN_FILENO,
-               {file_note::ToSimulator::encode(file_note::AskContents{id, contents.rest_from})});
+  std::optional<Descriptor> writable;
+  for (from -= from % kLatePieceBytes; late_.contains(id) && from < to;) {
+    const auto missing = late_.at(id).lower_bound({from, INT64_MAX});
+    if (missing == late_.at(id).end() || missing->lower() >= to) return;
+    from = std::max(from, missing->lower());
+    const file_note::Extent piece{
+        from, std::min(missing->upper(), from - from % kLatePieceBytes + kLatePieceBytes)};
+    send_notes(STDIN_FILENO, {file_note::ToSimulator::encode(file_note::AskContents{id, piece})});
     const std::vector<Note> answer = receive_notes(STDIN_FILENO);
     require_of_machine(!answer.empty(), "reach the simulator");
-    contents = file_note::ToSupervisor::decode_as<file_note::Contents>(answer.front());
-    write_pieces(writable, contents.pieces);
-  } while (contents.rest_from != 0);
+    if (!writable) writable = file.reopen(O_WRONLY);
+    write_pieces(*writable,
+                 file_note::ToSupervisor::decode_as<file_note::Contents>(answer.front()).pieces);
+    forget_late(file, piece.from, piece.to);
+    from = piece.to;
+  }
 }
 
-void Mirror::fill_late_files() {
-  for (const std::uint64_t id : std::set(late_)) fill_if_late(find_file(restored_.at(id)));
+void Mirror::fill_watched(const RealFile& file) {
+  if (late_.empty()) return;
+  fill_late(file);
+  std::error_code is_no_folder;
+  for (const auto& entry : std::filesystem::directory_iterator(file.handle.path(), is_no_folder))
+    fill_late(find_file(entry.path(), /*follows_link=*/false));
+}
+
+void Mirror::forget_late(const RealFile& file, std::int64_t from, std::int64_t to) {
+  const auto late = late_.find(id_of(file));
+  if (late != late_.end() && (late->second -= Blocks::interval_type(from, to)).empty())
+    late_.erase(late);
 }
 
 }  // namespace plumbline::supervisor

@@ -37,6 +37,7 @@ void copy_up_parent(Mirror& mirror, const std::string& path) {
 RealFile find_for_change(Mirror& mirror, const std::string& path, bool follows_link = false) {
   RealFile file = find_file(path, follows_link);
   mirror.copy_up(file);
+  if (mirror.has_inotify) mirror.fill_late(file);  // it may come to a folder with a watch
   return file;
 }
 

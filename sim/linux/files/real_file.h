@@ -20,7 +20,7 @@ inline std::int64_t round_to_blocks(std::int64_t size) {
   return (size + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
 }
 
-// Ranges of bytes. Invariant: they begin and end at the borders of blocks.
+// Ranges of bytes. Those of a FileRecord begin and end at the borders of blocks.
 using Blocks = boost::icl::interval_set<std::int64_t, std::less,
                                         boost::icl::right_open_interval<std::int64_t>>;
 

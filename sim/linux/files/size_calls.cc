@@ -40,6 +40,7 @@ void truncate_file(Mirror& mirror, Thread& thread, const Call& call, const PathA
 void clear_range(Mirror& mirror, const RealFile& file, off_t from, off_t to) {
   mirror.report_pages(file, from, to);
   ::fallocate(file.reopen(O_WRONLY).get(), kPunchHole, from, to - from);
+  mirror.forget_late(file, from, to);
   mirror.send(file_note::Punch{mirror.id_of(file), {from, to}});
 }
 
@@ -50,6 +51,7 @@ void move_end(Mirror& mirror, RealFile& file, off_t from, off_t to) {
   fail_unless(size <= kFileBytesMax, EFBIG);
   const off_t first = std::min(from, to);
   mirror.report_pages(file, first);
+  mirror.fill_late(file, first);
   std::vector<file_note::Piece> pieces = read_pieces(file.reopen(O_RDONLY), from, old_size);
   for (file_note::Piece& piece : pieces) piece.offset += to - from;
   const Descriptor writable = file.reopen(O_WRONLY);

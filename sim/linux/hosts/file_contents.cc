@@ -7,9 +7,7 @@
 namespace plumbline::hosts {
 namespace {
 
-constexpr std::uint64_t kLateBytesMin = 64 << 10;
-// Larger notes would need new memory each time.
-constexpr std::uint64_t kContentsPagesMax = 24;
+constexpr std::uint64_t kLateBytesMin = 16 << 10;
 
 void add_piece(std::vector<file_note::Piece>& pieces, std::uint64_t offset,
                std::string_view bytes) {
@@ -19,11 +17,18 @@ void add_piece(std::vector<file_note::Piece>& pieces, std::uint64_t offset,
   pieces.back().bytes += bytes;
 }
 
-void add_page(std::vector<file_note::Piece>& pieces, const sim::Inode& file, std::uint64_t page,
-              const sim::Page* bytes) {
-  const std::uint64_t offset = page * sim::kPageBytes;
-  if (bytes == nullptr || offset >= file.size() || *bytes == sim::Page{}) return;
-  add_piece(pieces, offset, {bytes->data(), std::min(sim::kPageBytes, file.size() - offset)});
+// Leaves out the pages of zeros.
+std::vector<file_note::Piece> pieces_of(const sim::Inode& file, std::uint64_t from,
+                                        std::uint64_t to) {
+  std::vector<file_note::Piece> pieces;
+  for (auto next = file.pages().lower_bound(from / sim::kPageBytes);
+       next != file.pages().end() && next->first * sim::kPageBytes < to; ++next) {
+    const sim::Page* const bytes = next->second.cached.get();
+    if (bytes == nullptr || *bytes == sim::Page{}) continue;
+    const std::uint64_t start = next->first * sim::kPageBytes, first = std::max(start, from);
+    add_piece(pieces, first, std::string_view(*bytes).substr(first - start, to - first));
+  }
+  return pieces;
 }
 
 }  // namespace
@@ -54,19 +59,13 @@ file_note::Restore restore_note(std::uint64_t id, const std::string& path, const
     const auto at = static_cast<std::int64_t>(offset);
     if (note.written.empty() || note.written.back().to != at) note.written.push_back({at, at});
     note.written.back().to += sim::kPageBytes;
-    if (!note.is_late) add_page(note.pieces, file, page, slot.cached.get());
   }
+  if (!note.is_late) note.pieces = pieces_of(file, 0, file.size());
   return note;
 }
 
-file_note::Contents contents_note(const sim::Inode& file, std::int64_t from) {
-  file_note::Contents note{};
-  auto next = file.pages().lower_bound(from / sim::kPageBytes);
-  for (std::uint64_t i = 0; i < kContentsPagesMax && next != file.pages().end(); ++i, ++next)
-    add_page(note.pieces, file, next->first, next->second.cached.get());
-  if (next != file.pages().end())
-    note.rest_from = static_cast<std::int64_t>(next->first * sim::kPageBytes);
-  return note;
+file_note::Contents contents_note(const sim::Inode& file, file_note::Extent range) {
+  return {pieces_of(file, range.from, range.to)};
 }
 
 std::vector<file_note::Piece> changed_sectors(const sim::Inode& file, std::int64_t offset,

@@ -17,7 +17,7 @@ sim::Attributes stored(const file_note::Attributes& attributes);
 // With the bytes of the cache. With `may_be_late`, a large file leaves those to contents_note().
 file_note::Restore restore_note(std::uint64_t id, const std::string& path, const sim::Name& name,
                                 bool may_be_late);
-file_note::Contents contents_note(const sim::Inode& file, std::int64_t from);
+file_note::Contents contents_note(const sim::Inode& file, file_note::Extent range);
 // The runs of sectors in which `bytes` at `offset` differ from the file.
 std::vector<file_note::Piece> changed_sectors(const sim::Inode& file, std::int64_t offset,
                                               std::string_view bytes);

@@ -49,6 +49,7 @@ class FilePart final : public Part {
         options.has_unread_damage && options.has_unread_damage(self),
         options.before_file_call != nullptr};
     mount.reports_callers = options.names_callers;
+    mount.may_have_late_files = link.is_disk_late;
     if (const auto failure =
             options.planned_failure ? options.planned_failure(self) : std::nullopt) {
       if (failure->is_of_write()) mount.failing_write = failure->number;
@@ -98,8 +99,8 @@ class FilePart final : public Part {
   }
 
   Note answer(const Note& question) override {
-    const auto [id, from] = file_note::ToSimulator::decode_as<file_note::AskContents>(question);
-    return file_note::ToSupervisor::encode(contents_note(*files_.at(id).name.file, from));
+    const auto [id, range] = file_note::ToSimulator::decode_as<file_note::AskContents>(question);
+    return file_note::ToSupervisor::encode(contents_note(*files_.at(id).name.file, range));
   }
 
   void take(Note note) override {

@@ -172,7 +172,7 @@ struct Evict {
 // Interrupts a step, which goes on after the answer, a Contents. No simulated time passes.
 struct AskContents {
   std::uint64_t id;
-  std::int64_t from;
+  Extent range;
 };
 
 using ToSimulator =
@@ -200,6 +200,7 @@ struct Mount {
   std::int64_t failing_write = -1;
   bool fails_for_space = false;
   bool reports_callers = false;
+  bool may_have_late_files = false;
 };
 struct Restore {
   std::uint64_t id;  // 0 for a directory
@@ -212,8 +213,7 @@ struct Restore {
   bool is_late = false;  // it has no pieces; see AskContents
 };
 struct Contents {
-  std::vector<Piece> pieces;
-  std::int64_t rest_from;  // 0 at the end
+  std::vector<Piece> pieces;  // all other bytes of the range are zeros
 };
 struct Condition {
   std::int64_t capacity;

@@ -210,6 +210,7 @@ void send_file(const SocketCall& call) {
   Word& done = thread.bytes_written;
   if (done > 0 && call.socket.state == IpSocket::kOver) return call.complete(done);
   const Word room = room_to_send(call);
+  thread.prepare_unseen_read(call.int_arg(1));
   const Borrowed file(call.program, thread, call.int_arg(1));
   const Word offset_at = call.args[2];
   const off_t offset = offset_at != 0 ? thread.load<off_t>(offset_at) : ::lseek(file, 0, SEEK_CUR);

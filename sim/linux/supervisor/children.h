@@ -61,6 +61,9 @@ class Children {
   // Drops a status that no caller will wait for, because the kernel may reuse the number.
   void forget(pid_t thread) { early_.erase(thread); }
 
+  // While a host may have late files: see Tracee::prepare_unseen_read().
+  std::function<void(const std::string& path)> before_unseen_read;
+
  private:
   // Returns nothing if the real timer has ticked first.
   std::optional<int> wait_for_tick(pid_t wanted, pid_t thread);

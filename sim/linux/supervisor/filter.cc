@@ -4,9 +4,11 @@
 #include <linux/seccomp.h>
 #include <sched.h>
 #include <seccomp.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <map>
@@ -30,10 +32,11 @@ std::string build_filter(Passing passing) {
   // A binary tree in place of a list: the kernel runs the filter for each number when it loads it.
   if (passing != Passing::kNothing) ::seccomp_attr_set(filter, SCMP_FLTATR_CTL_OPTIMIZE, 2);
 #endif
+  const bool has_late_files = passing == Passing::kOfHostWithLateFiles;
   int error = 0;
   for (const CallRow& row : call_rows()) {
     if (passing == Passing::kNothing) break;
-    const Treatment& treatment = row.treatment(passing == Passing::kOfHost);
+    const Treatment& treatment = row.treatment(passing != Passing::kOfNode);
     const auto number = static_cast<int>(row.number);
     if (number == SYS_fork || number == SYS_vfork) continue;
     if (number == SYS_rt_sigaction) {
@@ -44,6 +47,9 @@ std::string build_filter(Passing passing) {
         others.push_back({0, SCMP_CMP_EQ, signal, 0});
       for (const scmp_arg_cmp& other : others)
         error |= ::seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, number, 1, &other);
+    } else if (number == SYS_lseek && has_late_files) {
+      const scmp_arg_cmp plain_origin{2, SCMP_CMP_LT, SEEK_DATA, 0};
+      error |= ::seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, number, 1, &plain_origin);
     } else if (treatment.ending == Treatment::kNeverStops) {
       error |= ::seccomp_rule_add(filter, SCMP_ACT_ALLOW, number, 0);
     }
@@ -51,7 +57,11 @@ std::string build_filter(Passing passing) {
     const Condition& condition = *treatment.passes_if;
     for (const Word value : condition.values) {
       std::vector<scmp_arg_cmp> tests = {test_of(condition, value)};
-      if (number == SYS_clone) tests[0].datum_a |= CLONE_THREAD, tests[0].datum_b |= CLONE_THREAD;
+      const Word unwatched = number == SYS_clone                    ? CLONE_THREAD
+                             : number == SYS_mmap && has_late_files ? MAP_ANONYMOUS
+                                                                    : 0;
+      tests[0].datum_a |= unwatched;
+      tests[0].datum_b |= unwatched;
       for (const Condition* other = condition.also; other != nullptr; other = other->also)
         tests.push_back(test_of(*other, other->values.front()));
       error |= ::seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, number,
@@ -78,6 +88,9 @@ bool is_watched(const Call& call) {
     case SYS_clone:
       return (call.args[0] & CLONE_THREAD) == 0 && row_of(SYS_clone).on_node.lets_pass(call);
     case SYS_rt_sigaction: return call.args[0] == SIGCHLD || call.args[0] == SIGTRAP;
+    case SYS_mmap:
+      return (call.args[3] & MAP_ANONYMOUS) == 0 && row_of(SYS_mmap).on_host.lets_pass(call);
+    case SYS_lseek: return call.args[2] >= SEEK_DATA;
     default: return false;
   }
 }

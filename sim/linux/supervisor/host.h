@@ -100,6 +100,7 @@ struct Host {
   process_note::CpuTimes* cpu_times = nullptr;      // of all hosts
   std::vector<Note> notes = {};                     // for the simulator, at the end of the step
   std::vector<std::unique_ptr<Model>> models = {};  // in the order of Note::Topic
+  bool may_have_late_files = false;                 // see Mirror::fill_late()
   bool has_signalfd = false;                        // which only its own process can poll
 };
 

@@ -73,8 +73,14 @@ SignalMasks signal_masks(pid_t thread) {
 
 }  // namespace
 
+void Tracee::prepare_unseen_read(int descriptor) const {
+  if (children_.before_unseen_read) children_.before_unseen_read(path_of(descriptor));
+}
+
 void Tracee::begin_watched_call() {
   const Call made = call();
+  if (made.number == SYS_mmap) return prepare_unseen_read(made.int_arg(4));
+  if (made.number == SYS_lseek) return prepare_unseen_read(made.int_arg(0));
   if (made.number != SYS_rt_sigaction) {
     const Word flags = made.number == SYS_vfork ? CLONE_VM | CLONE_VFORK | SIGCHLD : SIGCHLD;
     const Call clone = made.number == SYS_clone ? made : Call{SYS_clone, {flags}};

@@ -73,6 +73,8 @@ class Tracee {
   bool is_before_call() const;
   // Whether that call passes, and has stopped only so that this class sees it; see filter.h.
   bool is_before_watched_call() const;
+  // Before a call after which the thread may see any byte or hole of this file, without a read.
+  void prepare_unseen_read(int descriptor) const;
   // Whether the kernel has stopped it at the filter or within a clone, and not on its way out.
   bool is_within_call() const { return is_stopped_by_filter_ || is_in_clone_; }
   // Whether its call has returned only to be made again, unless a signal handler runs first.

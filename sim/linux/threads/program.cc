@@ -94,7 +94,10 @@ void Program::add_process(ThreadId id, pid_t real) {
 
 void Program::start_command(CommandId command, const Invocation& invocation, std::uint64_t draw) {
   PLUMB_ASSERT(!commands_.contains(command), std::to_string(command));
-  const Passing passing = strace ? Passing::kNothing : host ? Passing::kOfHost : Passing::kOfNode;
+  const Passing passing = strace                      ? Passing::kNothing
+                          : host == nullptr           ? Passing::kOfNode
+                          : host->may_have_late_files ? Passing::kOfHostWithLateFiles
+                                                      : Passing::kOfHost;
   const Tracee first =
       launch(invocation, streams.standard[command].ends_of_program(), children, passing);
   const ThreadId id = unused_id(kIdMin + static_cast<int>(draw % kIdMin));

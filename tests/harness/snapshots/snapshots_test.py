@@ -108,6 +108,12 @@ class Campaigns(Case):
                  "[ -e d ] || mv c d; cksum <d | cmp - other")
         self.campaign(None, "crash", "--setup", setup, "--run=echo 1 >$DATA/x", "--check", check)
 
+    def test_a_check_finds_the_bytes_of_a_large_file_by_each_call(self):
+        shutil.copy(HERE / "large_files.py", self.place.path)
+        # In this mode, no check gets the disk of an earlier one, which has changed the files.
+        self.campaign(None, "crash", "--fail-calls", "--setup=python3 large_files.py setup",
+                      "--run=echo 1 >$DATA/x; :", "--check=python3 large_files.py check")
+
     def test_a_killed_campaign_leaves_no_process(self):
         self.assertEqual(ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0)
         campaign = self.place.spawn(self.place.programs / "plumbline", "sim", *TOY, FAULTS,

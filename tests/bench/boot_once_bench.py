@@ -1,4 +1,4 @@
-"""The CPU time of `sim`, `crash` and `shrink` for unchanged programs, beside an earlier build.
+"""The CPU time of the commands for unchanged programs, beside an earlier build.
 
 boot_once_bench.py PROGRAMS [EARLIER_PROGRAMS] [--only NAME,...] [--seeds N] [--scale X] [--out DIR]
 
@@ -54,6 +54,9 @@ for n in range(1, {count} + 1):
         os.fsync(log)
         print(n, flush=True)'"""
 APPENDS_CHECK = 'n=$(tail -n 1); [ "$(stat -c %s $DATA/log)" -ge $((${n:-0} * 100)) ]'
+LARGE_LOG = "head -c {megabytes}000000 /dev/urandom >$DATA/log; echo >>$DATA/log"
+ENTRIES = "for n in $(seq {count}); do echo entry $n >>$DATA/log; sync $DATA/log; echo $n; done"
+TAIL_CHECK = 'n=$(tail -n 1); [ -z "$n" ] || tail -c 100 $DATA/log | grep -aq "entry $n"'
 MARIADB_ENTRYPOINT = """set -e
 options='--no-defaults --datadir=/var/lib/mysql'
 [ -d /var/lib/mysql/mysql ] || mariadb-install-db $options --skip-test-db --skip-name-resolve
@@ -113,8 +116,9 @@ class Bench:
         """With `disks_max`, it interrupts the command after so many, and samples the memory."""
         before, peak, sampled_at = cpu_seconds_of_children(), 0.0, 0.0
         results = self.folder / "out/results.jsonl"
+        jobs = [] if words[0] == "replay" else ["--jobs=1"]
         with (self.folder / "output").open("w") as output, (self.folder / "log").open("a") as log:
-            process = subprocess.Popen([self.programs / "plumbline", *map(str, words), "--jobs=1"],
+            process = subprocess.Popen([self.programs / "plumbline", *map(str, words), *jobs],
                                        cwd=self.folder, env=os.environ | variables, stdout=output,
                                        stderr=log)
         while disks_max and process.poll() is None:
@@ -194,15 +198,21 @@ def measure_mariadb(bench: Bench) -> Cost:
         "healthcheck": {"test": check, "interval": "1s", "retries": 60}}}})
 
 
-def measure_disk(check: str, bench: Bench) -> Cost:
+def measure_disk(setup: str, work: str, check: str, bench: Bench) -> Cost:
     """The difference between a long work and a short one leaves out the start and the report."""
     runs = []
     for count in (1, 1 + bench.scaled(20)):
-        cost = bench.crash(FIRST_VERSION, RENAMES.format(count=count), check, "--time-budget=0")
+        cost = bench.crash(setup, work.format(count=count), check, "--time-budget=0")
         runs.append((cost, len(bench.results())))
     (short, few), (long, many) = runs
     return Cost((long.cpu_seconds - short.cpu_seconds) / (many - few),
                 f"{long.work}, less {short.work}")
+
+
+def measure_tail(megabytes: int, bench: Bench) -> Cost:
+    """An entry has few disks, and the setup of a large log varies by more than they cost."""
+    return measure_disk(LARGE_LOG.format(megabytes=megabytes), ENTRIES, TAIL_CHECK,
+                        dataclasses.replace(bench, scale=5 * bench.scale))
 
 
 def measure_missing_sync(bench: Bench) -> Cost:
@@ -221,16 +231,34 @@ def measure_forks(count: int, bench: Bench) -> Cost:
                        "--time-budget=0", disks_max=count)
 
 
-def measure_shrink(bench: Bench) -> Cost:
-    """Each build shrinks the first failure that it finds. The search does not count."""
+def measure_crash_server(bench: Bench) -> Cost:
+    return bench.campaign("crash", "--server", SERVERS / "redis.sh", "--workload=set",
+                          f"--rate={bench.scaled(10)}", "--time-budget=0")
+
+
+def find_failure(bench: Bench) -> dict:
+    """Each build works on the first failure that it finds. The search does not count."""
     bench.campaign("sim", "--server", SERVERS / "redis.sh", "--nodes=1", "--workload=set",
-                   "--clients=4", "--faults=kill,pause,power-loss", "--time=9", "--seeds=10",
-                   "--max-failures=1", "--explain=0", APPENDFSYNC="no")
-    runs = [one["run"] for one in bench.results() if one["verdict"] in ("violation", "crash")]
-    if not runs:
+                   "--clients=4", "--faults=kill,pause,power-loss", f"--time={bench.scaled(9)}",
+                   "--seeds=10", "--max-failures=1", "--explain=0", APPENDFSYNC="no")
+    failed = [one for one in bench.results() if one["verdict"] in ("violation", "crash")]
+    if not failed:
         sys.exit(f"{bench.programs}: Redis has not failed in ten seeds; see {bench.folder}")
+    return failed[0]
+
+
+def measure_on_failure(command: str, bench: Bench, stops_halfway: bool = False) -> Cost:
+    failure = find_failure(bench)
+    until = [f"--until={failure['events'] // 2}"] if stops_halfway else []
+    cost = bench.plumbline(command, f"out/{failure['run']}", *until)
+    cost.work = f"a run of {failure['events']} events and {failure['ops']} operations"
+    return cost
+
+
+def measure_shrink(bench: Bench) -> Cost:
+    run = find_failure(bench)["run"]
     budget = 86_400 if bench.scale >= 1 else bench.scaled(60)
-    cost = bench.plumbline("shrink", f"out/{runs[0]}", "--format=json", f"--time-budget={budget}")
+    cost = bench.plumbline("shrink", f"out/{run}", "--format=json", f"--time-budget={budget}")
     told = json.loads((bench.folder / "output").read_bytes())
     cuts = [f"{told['before'][what]} → {told['after'][what]} {what}"
             for what in ("operations", "faults")]
@@ -248,14 +276,23 @@ ROWS: dict[str, tuple[str, Callable[[Bench], Cost]]] = {
     "compose": ("seeds of the Compose example, with its bug fixed", measure_payments),
     "mariadb": ("seeds of MariaDB alone, under Compose", measure_mariadb),
     "shell-disk": ("`crash`: a disk with a check in the shell",
-                   functools.partial(measure_disk, SHELL_CHECK)),
+                   functools.partial(measure_disk, FIRST_VERSION, RENAMES, SHELL_CHECK)),
     "python-disk": ("`crash`: a disk with a check in Python",
-                    functools.partial(measure_disk, PYTHON_CHECK)),
+                    functools.partial(measure_disk, FIRST_VERSION, RENAMES, PYTHON_CHECK)),
+    "small-log": ("`crash`: a disk whose check reads the end of 1 MB",
+                  functools.partial(measure_tail, 1)),
+    "large-log": ("`crash`: a disk whose check reads the end of 100 MB",
+                  functools.partial(measure_tail, 100)),
     "missing-sync": ("`crash`: renames with one missing sync, to the end", measure_missing_sync),
     "appends": ("`crash`: many appends, to the first disks", measure_appends),
     "ten-forks": ("`crash`: the first 10 disks", functools.partial(measure_forks, 10)),
     "many-forks": ("`crash`: the first 1,000 disks", functools.partial(measure_forks, 1000)),
     "shrink": ("`shrink` of a failure of Redis after a loss of power", measure_shrink),
+    "why": ("`why` of that failure", functools.partial(measure_on_failure, "why")),
+    "replay": ("`replay` of that failure", functools.partial(measure_on_failure, "replay")),
+    "until": ("`replay --until` half of its events",
+              functools.partial(measure_on_failure, "replay", stops_halfway=True)),
+    "crash-server": ("`crash --server` of Redis", measure_crash_server),
 }
 
 
@@ -294,7 +331,7 @@ def main() -> None:
                         help=", ".join(ROWS))
     parser.add_argument("--seeds", type=int, default=10)
     parser.add_argument("--scale", type=float, default=1,
-                        help="factor for 20 s of faults, 3 renames, 100,000 appends and 100 disks")
+                        help="factor for the seconds of faults, and the sizes of the works")
     parser.add_argument("--out", type=pathlib.Path, help="keep the results and the images there")
     given = parser.parse_args()
     if unknown := set(given.only) - set(ROWS):

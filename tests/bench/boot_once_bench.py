@@ -77,12 +77,18 @@ def children_of(pid: int) -> list[int]:
     return []
 
 
-def mib_of_tree(pid: int) -> float:
-    kib = 0
-    with contextlib.suppress(OSError):
-        text = pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text("utf-8")
-        kib = sum(map(int, re.findall(r"^Pss: +(\d+)", text, re.M)))
-    return kib / 1024 + sum(map(mib_of_tree, children_of(pid)))
+def descendants_of(pid: int) -> list[int]:
+    return [one for child in children_of(pid) for one in (child, *descendants_of(child))]
+
+
+def sample_mib() -> float:
+    """Returns 0 if a process starts or ends meanwhile, because its shared pages may count twice."""
+    processes, kib = descendants_of(os.getpid()), 0
+    for pid in processes:
+        with contextlib.suppress(OSError):
+            text = pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text("utf-8")
+            kib += sum(map(int, re.findall(r"^Pss: +(\d+)", text, re.M)))
+    return kib / 1024 if descendants_of(os.getpid()) == processes else 0
 
 
 def reap_orphans() -> None:
@@ -125,9 +131,8 @@ class Bench:
             if results.exists() and results.read_bytes().count(b"\n") >= disks_max:
                 process.terminate()
                 break
-            if time.monotonic() > sampled_at + 0.1:
-                sampled_at = time.monotonic()
-                peak = max(peak, sum(map(mib_of_tree, children_of(os.getpid()))))
+            if time.monotonic() > sampled_at + 0.1 and (mib := sample_mib()):
+                sampled_at, peak = time.monotonic(), max(peak, mib)
             time.sleep(0.01)
         # It has passed, found a failure, tested too little, or was interrupted.
         if process.wait() not in (0, 1, 4, 130):
@@ -233,7 +238,7 @@ def measure_forks(count: int, bench: Bench) -> Cost:
 
 def measure_crash_server(bench: Bench) -> Cost:
     return bench.campaign("crash", "--server", SERVERS / "redis.sh", "--workload=set",
-                          f"--rate={bench.scaled(10)}", "--time-budget=0")
+                          f"--rate={bench.scaled(5)}", "--time-budget=0")
 
 
 def find_failure(bench: Bench) -> dict:

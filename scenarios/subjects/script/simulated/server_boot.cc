@@ -29,12 +29,14 @@ void ServerCluster::park_boot() {
 
 void ServerCluster::end_boot() {
   park_boot();
+  // Each crash point starts the same clients. In a saved run without this field, they start anew.
+  if (is_in_shared_boot_ || (crash_run_ && scenario().on_hosts().poll_interval_ms))
+    commands_->park_runtimes();
   if (!std::exchange(is_in_shared_boot_, false)) return;
   simulation().tell(kBootEnds);
   simulation().take_settings(scenarios::sim_options({.scenario = scenario()}));
   random().continue_with(random().seed());
   commands_->hosts().reseed();
-  commands_->park_runtimes();
   start_generator();
 }
 

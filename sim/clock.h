@@ -28,6 +28,9 @@ class MachineClock {
   // REQUIRES: drift_ppm > -1,000,000.
   void set_rate(TrueTime now, std::int64_t drift_ppm);
   std::int64_t rate() const { return drift_ppm_; }
+  // Where the rate was last set.
+  Instant last_anchor() const { return {anchor_local_ - boot_local_}; }
+  bool is_wall_frozen() const { return wall_frozen_; }
   void step_wall(Duration by);
   void freeze_wall(TrueTime now);
   void unfreeze_wall(TrueTime now);

@@ -2,12 +2,12 @@
 
 #include <vector>
 
-#include "sim/ledger.h"
 #include "nodes/base/keyed_random.h"
 #include "nodes/fiber/fiber.h"
 #include "sim/disk/damage.h"
 #include "sim/event_queue.h"
 #include "sim/interception.h"
+#include "sim/ledger.h"
 #include "sim/settings.h"
 #include "sim/trace/trace_recorder.h"
 
@@ -26,6 +26,7 @@ struct Engine {
   EventQueue queue;
   std::vector<Damage> damages;  // that was done, in the order of time
   TrueTime now;
+  TrueTime limit;  // of the last Simulation::run_until()
   std::uint64_t events = 0;
   Interception interception{*this};
   Ledger ledger;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "nodes/base/unique_function.h"
@@ -16,6 +17,15 @@ struct Boot {
   Duration clock_offset;
 };
 
+// Before the node's clock shows `end`, no event is due but those that the present one adds, the
+// node's timers fire on time, and its wall clock keeps its offset. The clock drifts from `anchor`
+// on.
+struct QuietSpan {
+  Instant end;
+  Instant anchor;
+  std::int64_t drift_ppm;
+};
+
 // The Tasks of each simulated node. They add what a program of Linux can observe of kills and
 // pauses, and what our own nodes must not rely on.
 class OperatingSystem : public Tasks {
@@ -23,6 +33,7 @@ class OperatingSystem : public Tasks {
   static OperatingSystem& of(World& world) { return dynamic_cast<OperatingSystem&>(world.tasks); }
 
   virtual Boot boot() const = 0;
+  virtual QuietSpan quiet_span() = 0;
   // The handler runs in an event of the node when a pause has ended.
   virtual void set_resume_handler(UniqueFunction<void()> handler) = 0;
   // For the fault `preempt`. The node passes each new order to its supervisor with the next step.

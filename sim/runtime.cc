@@ -1,5 +1,7 @@
 #include "sim/runtime.h"
 
+#include <algorithm>
+
 #include "nodes/world/memory_budget.h"
 #include "sim/disk/disk.h"
 #include "sim/net/connection_threads.h"
@@ -11,6 +13,7 @@ namespace {
 
 constexpr trace::Kind kHalted{"node.halted", "halts: {a:name}"};
 constexpr trace::Kind kRestarts{"node.restarts", "restarts by itself: {a:name}"};
+constexpr Duration kQuietSpanMax = seconds(1);
 
 // Takes a sleeper's timer away when its fiber is ended before it rings.
 class TimerGuard {
@@ -231,6 +234,14 @@ TimerId Runtime::call_at(Instant when, UniqueFunction<void()> call) {
 
 void Runtime::cancel_timer(TimerId timer) {
   if (!ending_) timers_.cancel(timer);
+}
+
+QuietSpan Runtime::quiet_span() {
+  const MachineClock& clock = machine_.clock;
+  TrueTime end = std::min(engine_.now + kQuietSpanMax, engine_.limit);
+  if (!engine_.queue.empty()) end = std::min(end, engine_.queue.next_time());
+  if (machine_.processor_percent < 100 || clock.is_wall_frozen()) end = engine_.now;
+  return {clock.instant(end), clock.last_anchor(), clock.rate()};
 }
 
 void Runtime::halt(std::string reason) {

@@ -121,6 +121,7 @@ class Runtime final : private Clock,
   Boot boot() const override {
     return {machine_.booted_in, machine_.clock.origin() - machine_.boot_origin};
   }
+  QuietSpan quiet_span() override;
   void set_resume_handler(UniqueFunction<void()> handler) override {
     resume_handler_ = std::move(handler);
   }

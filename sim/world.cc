@@ -494,6 +494,7 @@ void Simulation::settle(Machine& m) {
 }
 
 Stop Simulation::run_until(TrueTime time) {
+  engine_->limit = time;
   while (!over()) {
     if (engine_->queue.empty() || engine_->queue.next_time() > time) {
       engine_->now = std::max(engine_->now, time);
@@ -505,6 +506,7 @@ Stop Simulation::run_until(TrueTime time) {
 }
 
 Stop Simulation::run_until(const std::function<bool()>& done, TrueTime limit) {
+  engine_->limit = limit;
   while (!over()) {
     if (done()) return Stop::kPredicate;
     if (engine_->queue.empty() && limit == TrueTime::never()) return Stop::kIdle;

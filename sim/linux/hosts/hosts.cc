@@ -32,7 +32,7 @@ using supervisor::Stopped;
 // Two runs that differ show it in their system calls long before their traffic does.
 constexpr trace::Kind kCalls{"host.calls", "its system calls so far have the hash {a:x}"};
 constexpr Duration kTraceCallsEvery = milliseconds(100);
-constexpr Duration kStepGapMin = microseconds(1);
+constexpr Duration kStepGapMin{process_note::kStepGapMinNs};
 constexpr Duration kStepGapMax = seconds(1'000'000);  // after the end of any run
 // A command may wait for its input in a way that the supervisor does not count as a use.
 constexpr Duration kFirstUseWithin = seconds(1);
@@ -166,7 +166,7 @@ class SteppedHost : public Host {
       }
       PLUMB_ASSERT(has_started_ || ToSupervisor::holds<process_note::Start>(unsent_.front()));
       has_started_ = true;
-      for (Note& note : exchange(std::exchange(unsent_, {}))) {
+      for (Note& note : exchange(std::exchange(unsent_, {}), quiet_span())) {
         // What the programs have done after a cut of the power has never happened.
         if (!run_->simulation.is_power_cut(world_.self) || ToSimulator::holds<Stopped>(note))
           take(std::move(note));
@@ -174,13 +174,22 @@ class SteppedHost : public Host {
     });
   }
 
-  std::vector<Note> exchange(std::vector<Note> notes) {
+  // A replay may stop after any event, to look at the programs.
+  std::optional<process_note::RunOn> quiet_span() const {
+    if (run_->simulation.trace().details() != nullptr) return std::nullopt;
+    const auto [end, anchor, drift_ppm] = sim::OperatingSystem::of(world_).quiet_span();
+    if (end <= world_.clock.now() + kStepGapMin) return std::nullopt;
+    return {{(end + boot_.clock_offset).ns, (anchor + boot_.clock_offset).ns, drift_ppm}};
+  }
+
+  std::vector<Note> exchange(std::vector<Note> notes,
+                             const std::optional<process_note::RunOn>& span = {}) {
     if (run_->has_stopped) return {};
     const process_note::BeginStep step{
         world_.self.value, (world_.clock.now() + boot_.clock_offset).ns, world_.clock.wall().ns,
         sim::is_straced(run_->simulation.trace().details(), world_.self)};
     notes.insert(notes.begin(), ToSupervisor::encode(step));
-    notes = run_->supervisor.exchange(notes);
+    notes = run_->supervisor.exchange(notes, span);
     while (
         supervisor::file_note::ToSimulator::holds<supervisor::file_note::AskContents>(notes.back()))
       notes = run_->supervisor.exchange({parts_.at(notes.back().topic)->answer(notes.back())});

@@ -11,7 +11,6 @@ supervisor::KeeperAddress find_parked_runtime(const Note& open, std::int64_t wal
   using namespace supervisor::process_note;
   constexpr std::int64_t kNode = 65'535;  // which is no server
   constexpr std::int64_t kStartNsMax = 2'000'000'000;
-  constexpr std::int64_t kStepGapNs = 1'000;
   const auto is_silent = [](const Note& note) {
     return note.topic == Note::Topic::kProcesses &&
            (ToSimulator::holds<Done>(note) || ToSimulator::holds<MachineFile>(note) ||
@@ -31,7 +30,7 @@ supervisor::KeeperAddress find_parked_runtime(const Note& open, std::int64_t wal
     if (std::ranges::any_of(answer, ToSimulator::holds<Held>))
       return supervisor.park_command(/*is_fit=*/true);
     now = std::max(
-        now + kStepGapNs,
+        now + kStepGapMinNs,
         ToSimulator::decode_as<Done>(answer.back()).next_deadline_ns.value_or(kStartNsMax));
   }
   return supervisor.park_command(/*is_fit=*/false);

@@ -73,6 +73,7 @@ SupervisorProcess::~SupervisorProcess() {
                    obstacle.empty() ? "forks" : "times no fork: ", obstacle.c_str());
   }
   if (connection_.get() < 0) return;
+  ahead_.clear();
   const Note last = ask_aside(ToSupervisor::encode(process_note::Close{}));
   if (ToSimulator::holds<process_note::CpuTimes>(last))
     count_cpu_times(ToSimulator::decode_as<process_note::CpuTimes>(last));
@@ -98,7 +99,7 @@ std::optional<std::string_view> SupervisorProcess::follow_snapshots(std::uint64_
 void SupervisorProcess::record(Exchange exchange) {
   key_ = exchange.key;
   past_bytes_ += exchange.request.size() + exchange.answer.size() + sizeof exchange;
-  if (connection_.get() >= 0 && (!keeps_past_ || past_bytes_ > kPastBytesMax)) {
+  if (connection_.get() >= 0 && ahead_.empty() && (!keeps_past_ || past_bytes_ > kPastBytesMax)) {
     keeps_past_ = false;
     past_ = {};
     return;
@@ -117,6 +118,19 @@ std::string SupervisorProcess::ask(std::string_view frame) {
     failure_ = supervisor::killed_from_outside(SIGKILL);
   }
   return supervisor::encode_frame({ToSimulator::encode(*failure_)});
+}
+
+std::string SupervisorProcess::ask_ahead(std::vector<Note> notes, const process_note::RunOn& span) {
+  notes.insert(notes.begin(), ToSupervisor::encode(span));
+  std::string frame = ask(supervisor::encode_frame(notes));
+  notes = supervisor::decode_frame(frame);
+  auto rest = notes.begin();
+  for (; notes.end() - rest > 1 && ToSimulator::holds<process_note::Done>(*rest); rest += 2) {
+    (ahead_.empty() ? frame : ahead_.back().answer) = supervisor::encode_frame({rest[0]});
+    ahead_.push_back({.request = supervisor::encode_frame({rest[1]})});
+  }
+  if (!ahead_.empty()) ahead_.back().answer = supervisor::encode_frame({rest, notes.end()});
+  return frame;
 }
 
 // For a request that changes nothing in the run.
@@ -154,6 +168,10 @@ bool SupervisorProcess::begin_with(Descriptor connection, std::size_t exchanges)
 }
 
 void SupervisorProcess::connect() {
+  if (!ahead_.empty()) {
+    ahead_.clear();
+    connection_ = Descriptor();
+  }
   if (connection_.get() >= 0 || failure_) return;
   readers_.clear();
   const Clock::time_point began = Clock::now();
@@ -178,18 +196,22 @@ bool SupervisorProcess::is_worth_parking(bool has_parted) const {
   return is_shared && worked_ > std::max<Time>(kWorkMin, kWorkPerCost * park_cost_);
 }
 
-std::vector<Note> SupervisorProcess::exchange(const std::vector<Note>& notes) {
+std::vector<Note> SupervisorProcess::exchange(const std::vector<Note>& notes,
+                                              const std::optional<process_note::RunOn>& span) {
   const sim::OutsideScope outside;
   Exchange next{.request = supervisor::encode_frame(notes)};
   if (keeps_past_ || !readers_.empty()) next.key = hash_bytes(next.request, key_);
   if (const std::optional<std::string_view> recorded = follow_snapshots(next.key)) {
     next.answer = *recorded;
+  } else if (!ahead_.empty() && ahead_.front().request == next.request) {
+    next.answer = std::move(ahead_.front().answer);
+    ahead_.pop_front();
   } else {
     const bool has_parted = connection_.get() < 0;
     connect();
     if (is_worth_parking(has_parted)) park();
     connect();
-    next.answer = ask(next.request);
+    next.answer = span && keeps_past_ && !fork_every_ ? ask_ahead(notes, *span) : ask(next.request);
   }
   std::vector<Note> answer = supervisor::decode_frame(next.answer);
   PLUMB_ASSERT(ends_answer(answer.back()), "the supervisor's answer is incomplete");

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <chrono>
+#include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +24,9 @@ using supervisor::Note;
 // snapshot that it has passed, and repeats its requests from there. A run parks its world where its
 // caller says so, and now and then while it repeats steps that another run has had too.
 //
+// Within a `span`, the supervisor makes a host's next steps ahead, and their answers wait here. If
+// the run then asks for anything else, it too goes back to its last snapshot.
+//
 // Order of calls: exchange() sends the requests of process_notes.h, beginning with Open. The
 // destructor waits until the supervisor has ended all programs.
 //
@@ -40,7 +45,8 @@ class SupervisorProcess {
 
   // The answer ends with Done, AllStacks, AskContents or Stopped.
   // REQUIRES: no earlier answer has ended with Stopped.
-  std::vector<Note> exchange(const std::vector<Note>& notes);
+  std::vector<Note> exchange(const std::vector<Note>& notes,
+                             const std::optional<supervisor::process_note::RunOn>& span = {});
   // The prefix under which this process finds the files of a node, until the next exchange.
   std::string root_of(std::int64_t node);
   // What `read` returns, which reads those files. It may not be called if a run has recorded that.
@@ -65,6 +71,7 @@ class SupervisorProcess {
   void connect();
   bool begin_with(Descriptor connection, std::size_t exchanges);
   std::string ask(std::string_view frame);
+  std::string ask_ahead(std::vector<Note> notes, const supervisor::process_note::RunOn& span);
   Note ask_aside(const Note& request);
   // `has_parted`: the run has followed a snapshot up to here.
   bool is_worth_parking(bool has_parted) const;
@@ -83,7 +90,8 @@ class SupervisorProcess {
   std::vector<Passed> passed_;
   std::vector<Snapshots::Reader> readers_;  // of the snapshots that the run may yet reach
 
-  Descriptor connection_;  // not open while the answers are recorded ones
+  Descriptor connection_;       // not open while the answers are recorded ones
+  std::deque<Exchange> ahead_;  // while it has any, `past_` is complete
   std::optional<supervisor::Stopped> failure_;
   std::map<std::string, int> attempts_;  // to park, by their obstacles
   pid_t id_ = 0;

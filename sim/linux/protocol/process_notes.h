@@ -24,6 +24,7 @@
 //     Open                               once, first                 Done
 //     BeginStep Start notes...           a host starts               Done
 //     BeginStep notes...                 input or a deadline is due  Done
+//     RunOn BeginStep notes...           the same, in a quiet span   Done
 //     BeginStep WriteCores               between two steps           Done
 //     BeginStep TakeStacks               at the end of the run       AllStacks
 //     BeginStep ShutDown                 the host is killed          Done
@@ -53,6 +54,16 @@ struct BeginStep {
   std::int64_t wall_ns;
   bool is_straced = false;  // the same in all steps of a host
 };
+// Precedes BeginStep. While the host's answers hold nothing but Done, the supervisor also makes its
+// next steps before `end_ns`. Each such Done is followed by the BeginStep that it has assumed.
+struct RunOn {
+  std::int64_t end_ns;
+  // Of the monotonic clock, which skips nanoseconds if it is fast; see sim::QuietSpan.
+  std::int64_t anchor_ns;
+  std::int64_t drift_ppm;
+};
+// From a step to the next one that a deadline causes.
+inline constexpr std::int64_t kStepGapMinNs = 1'000;
 struct Start {
   std::uint64_t seed;
   std::uint64_t boot;  // differs from that of the last start if the host has lost power since
@@ -116,7 +127,7 @@ struct Drop {
 using ToSupervisor =
     Vocabulary<Note::Topic::kProcesses, Open, BeginStep, Start, ShutDown, WriteCores, TakeStacks,
                Resumed, Launch, Input, CloseInput, Signal, Drop, sim::PreemptionOrder, Reseed,
-               HoldAtFirstUse, Release, AskRoot, Park, Close>;
+               HoldAtFirstUse, Release, AskRoot, Park, Close, RunOn>;
 
 // Where the simulator finds the host's files.
 struct Root {

@@ -2,7 +2,9 @@
 
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "nodes/base/assert.h"
@@ -17,6 +19,7 @@ namespace {
 
 constexpr std::chrono::seconds kHangAfter(20);
 constexpr unsigned kStepsOnOneCore = 256;
+constexpr std::size_t kStepsAheadMax = 64;
 
 using process_note::BeginStep;
 using process_note::Open;
@@ -44,6 +47,14 @@ process_note::Done done_note(const Host& host) {
   const Word clocks = host.program.clock_page.take_read_clocks();
   return {host.program.hash_of_calls, first, clocks != 0, (clocks & kWallClocks) != 0,
           std::exchange(host.program.is_at_burst, false)};
+}
+
+Nanos first_reading_from(Nanos time, const process_note::RunOn& clock) {
+  __extension__ using Wide = __int128;
+  constexpr Wide kMillion = 1'000'000;
+  const Wide rate = kMillion + clock.drift_ppm;
+  const Wide elapsed = ((time - clock.anchor_ns) * kMillion + rate - 1) / rate;
+  return clock.anchor_ns + static_cast<Nanos>(elapsed * rate / kMillion);
 }
 
 // The run has ended, so the runtimes of a deadlock may now print their stacks.
@@ -130,6 +141,24 @@ std::vector<Note> AllHosts::step(std::span<const Note> notes) {
   if (ToSimulator::holds<Stopped>(answer.back())) add_printed_stacks(host, answer.back());
   children_.end_step();
   return answer;
+}
+
+std::vector<Note> AllHosts::run_on(std::span<const Note> notes) {
+  const auto span = ToSupervisor::decode_as<process_note::RunOn>(notes[0]);
+  auto next = ToSupervisor::decode_as<BeginStep>(notes[1]);
+  std::vector<Note> all, answer = step(notes.subspan(1));
+  while (all.size() < 2 * kStepsAheadMax && ToSimulator::holds<process_note::Done>(answer[0])) {
+    const auto done = ToSimulator::decode_as<process_note::Done>(answer[0]);
+    if (done.is_at_burst || done.next_deadline_ns.value_or(INT64_MAX) >= span.end_ns) break;
+    const Nanos due = first_reading_from(
+        std::max(*done.next_deadline_ns, next.monotonic_ns + process_note::kStepGapMinNs), span);
+    if (due >= span.end_ns) break;
+    next.wall_ns += due - std::exchange(next.monotonic_ns, due);
+    all.insert(all.end(), {answer[0], ToSupervisor::encode(next)});
+    answer = step({&all.back(), 1});
+  }
+  std::ranges::move(answer, std::back_inserter(all));
+  return all;
 }
 
 // Before its first step, a host with an image has no files.

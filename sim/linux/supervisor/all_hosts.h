@@ -33,6 +33,8 @@ class AllHosts {
 
   // Answers a request that begins with BeginStep.
   std::vector<Note> step(std::span<const Note> notes);
+  // The same for one that begins with RunOn.
+  std::vector<Note> run_on(std::span<const Note> notes);
   std::string root_of(std::int64_t node) const;
   // Ends all programs.
   process_note::CpuTimes close();

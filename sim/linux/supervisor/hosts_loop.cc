@@ -110,6 +110,8 @@ void serve_run() {
     const Note& request = notes.front();
     if (ToSupervisor::holds<process_note::BeginStep>(request)) {
       send_notes(STDIN_FILENO, hosts.step(notes));
+    } else if (ToSupervisor::holds<process_note::RunOn>(request)) {
+      send_notes(STDIN_FILENO, hosts.run_on(notes));
     } else if (ToSupervisor::holds<process_note::AskRoot>(request)) {
       answer_with(process_note::Root{
           hosts.root_of(ToSupervisor::decode_as<process_note::AskRoot>(request).node)});

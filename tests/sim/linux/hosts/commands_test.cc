@@ -2,9 +2,12 @@
 #include <gtest/gtest.h>
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
+#include <fstream>
 #include <memory>
+#include <sstream>
 #include <string>
 
 #include "sim/linux/hosts/hosts.h"
@@ -77,6 +80,27 @@ TEST_F(HostCommands, KillAtAnyMomentLeavesAHostThatBootsAgain) {
   }
   const auto process = shell("echo up");
   EXPECT_EQ(output_within(1), "up\n");
+}
+
+// Only with a past does the supervisor make steps ahead. A file in /dev/shm causes no note.
+TEST_F(HostCommands, StepsMadeAheadShowNeitherInTheTraceNorAfterAnEarlyStop) {
+  const auto observe = [this](bool shares_past) {
+    sim::Simulation own{sim::Options{}};
+    const auto all = *Hosts::open(own, {.servers = 1, .shares_past = shares_past});
+    own.add_node(node, "n1", [&](World& world) { return all->boot(world); });
+    own.set_clock_rate(node, 100'000);
+    own.start(node);
+    const auto process =
+        static_cast<Host*>(own.node(node))
+            ->launch({{"sh", "-c", "while sleep 0.01; do date +%s%N >>/dev/shm/times; done"}});
+    own.run_until([&] { return own.now() > TrueTime{} + milliseconds(120); });
+    std::ostringstream seen;
+    seen << std::ifstream(all->root_of(node) + "/dev/shm/times").rdbuf() << own.trace().hash();
+    return seen.str();
+  };
+  const std::string plain = observe(false);
+  EXPECT_GT(std::ranges::count(plain, '\n'), 5);
+  EXPECT_EQ(observe(true), plain);
 }
 
 TEST_F(HostCommands, KernelKeepsItsStateUntilALossOfPower) {

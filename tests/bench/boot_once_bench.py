@@ -4,8 +4,9 @@ boot_once_bench.py PROGRAMS [EARLIER_PROGRAMS] [--only NAME,...] [--seeds N] [--
 
 Both builds get the same command lines, with one job. The time is user and system time of all their
 processes, also of orphans. The memory is the highest sum of their proportional set sizes, sampled
-ten times a second; it leaves out files in memory that no process maps. Needs what the scripts and
-examples/compose name, and mariadb-server."""
+ten times a second. It leaves out files in memory that no process maps, and the pages of other
+files, whose share depends on what else runs. Needs what the scripts and examples/compose name, and
+mariadb-server."""
 
 import argparse
 import collections
@@ -87,7 +88,7 @@ def sample_mib() -> float:
     for pid in processes:
         with contextlib.suppress(OSError):
             text = pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text("utf-8")
-            kib += sum(map(int, re.findall(r"^Pss: +(\d+)", text, re.M)))
+            kib += sum(map(int, re.findall(r"^Pss_(?:Anon|Shmem): +(\d+)", text, re.M)))
     return kib / 1024 if descendants_of(os.getpid()) == processes else 0
 
 

@@ -195,6 +195,7 @@ void handle_write(Program& program, Thread& thread, const Call& call) {
 }
 
 void handle_close(Program& program, Thread& thread, int descriptor) {
+  program.machine_locks.before_close(thread, descriptor);
   for (const auto& [id, other] : program.threads) {
     if (other.process != thread.process || other.blocked_on != descriptor || descriptor < 0)
       continue;
@@ -214,6 +215,7 @@ void wake_after_call(Program& program, Thread& thread) {
   // No other thread runs between this function and the call.
   thread.on_wake = [&program](WokenBy) {
     program.streams.forget_files();
+    program.machine_locks.forget_closed(program);
     program.scheduler.wake({Event::kFiles});
   };
 }
@@ -241,9 +243,11 @@ bool handle_file_call(Program& program, Thread& thread, const Call& call) {
     case SYS_write:
     case SYS_writev: handle_write(program, thread, call); break;
     case SYS_close: handle_close(program, thread, call.int_arg(0)); break;
-    case kCloseRange:
     case SYS_dup2:
     case SYS_dup3:
+      if (args[0] != args[1]) program.machine_locks.before_close(thread, call.int_arg(1));
+      [[fallthrough]];
+    case kCloseRange:
     case SYS_shutdown:
     case SYS_inotify_rm_watch:
     case SYS_epoll_ctl: wake_after_call(program, thread); break;

@@ -1,13 +1,12 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/ioctl.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <algorithm>
 #include <cerrno>
 #include <cstddef>
 
-#include "sim/linux/files/real_file.h"
+#include "sim/linux/files/machine_locks.h"
 #include "sim/linux/supervisor/calls.h"
 
 namespace plumbline::supervisor {
@@ -41,24 +40,16 @@ bool closes_cycle_of_locks(const Program& program, const Thread& thread) {
 }
 
 void change_lock(Program& program, Thread& thread, const Call& call) {
-  const long result = thread.attempt(call);
+  const bool is_of_machine = MachineLocks::is_of_machine(program, thread, call.int_arg(0));
+  const long result =
+      is_of_machine ? program.machine_locks.change(program, thread, call) : thread.attempt(call);
   if (result == Tracee::kBlocked && call.number == SYS_fcntl && call.int_arg(1) == F_SETLKW) {
-    thread.lock_holder = find_lock_holder(program, thread, call);
+    if (!is_of_machine) thread.lock_holder = find_lock_holder(program, thread, call);
     fail_unless(!closes_cycle_of_locks(program, thread), EDEADLK);
   }
   if (result == Tracee::kBlocked) return program.scheduler.wait({Event::kFiles});
   if (result < 0) return program.scheduler.count_empty_poll();
   program.scheduler.wake({Event::kFiles});
-}
-
-// All nodes and seeds see the machine's files, so an exclusive lock would connect them.
-void handle_flock(Program& program, Thread& thread, const Call& call) {
-  struct stat file{};
-  fail_unless(::stat(thread.path_of(call.int_arg(0)).c_str(), &file) == 0, EBADF);
-  if ((call.args[1] & LOCK_EX) != 0 && file.st_nlink > 0 && !S_ISFIFO(file.st_mode) &&
-      find_record(file) == nullptr)
-    throw refused("flock with LOCK_EX for a file of the machine", "use a mutex");
-  change_lock(program, thread, call);
 }
 
 bool handle_fcntl(Program& program, Thread& thread, const Call& call) {
@@ -71,8 +62,11 @@ bool handle_fcntl(Program& program, Thread& thread, const Call& call) {
     case F_SETPIPE_SZ: wake_after_call(program, thread); break;
     case F_GETLK:
     case F_OFD_GETLK:
-      if (thread.attempt(call) == 0)
+      if (MachineLocks::is_of_machine(program, thread, call.int_arg(0))) {
+        program.machine_locks.query(program, thread, call);
+      } else if (thread.attempt(call) == 0) {
         translate_id_at(program, thread, call.args[2] + offsetof(struct flock, l_pid));
+      }
       break;
     case F_SETLK:
     case F_SETLKW:
@@ -97,7 +91,7 @@ bool handle_option_call(Program& program, Thread& thread, const Call& call) {
     case SYS_fcntl:
       if (!handle_fcntl(program, thread, call)) return false;
       break;
-    case SYS_flock: handle_flock(program, thread, call); break;
+    case SYS_flock: change_lock(program, thread, call); break;
     case SYS_ioctl: handle_ioctl(program, thread, call.int_arg(1)); break;
     default: return false;
   }

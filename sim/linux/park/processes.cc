@@ -155,6 +155,7 @@ Puppet freeze_threads(ProcessPicture& process) {
 
 std::vector<ProcessPicture> read_processes(HostId host, const Program& program) {
   require_copy(!program.strace && !program.dump, "a host records its system calls");
+  require_copy(program.machine_locks.is_empty(), "a process has locked a file of the machine");
   std::vector<ProcessPicture> all;
   for (const auto& [id, thread] : program.threads) {
     if (id != thread.process) continue;

@@ -11,6 +11,7 @@
 
 #include "sim/linux/debug/crash.h"
 #include "sim/linux/debug/strace.h"
+#include "sim/linux/files/machine_locks.h"
 #include "sim/linux/machine/fixed_machine.h"
 #include "sim/linux/protocol/lines.h"
 #include "sim/linux/supervisor/children.h"
@@ -217,6 +218,7 @@ class Program {
   Family family;
   std::map<int, SignalTimer> timers;
   std::map<ino_t, Socket> sockets;
+  MachineLocks machine_locks;
   ClockPage clock_page;
   std::map<ThreadId, pid_t> real_pids;  // includes ended processes
   Nanos wall_offset = 0;                // wall clock minus monotonic clock

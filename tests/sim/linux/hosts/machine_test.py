@@ -1,5 +1,6 @@
 """machine_test.py ON_HOSTS: what the commands of a simulated host see of their machine."""
 
+import fcntl
 import os
 import shutil
 import subprocess
@@ -27,6 +28,15 @@ class Machine(Hosted):
         run = self.on_hosts(f"1:touch {words}", f"9:sleep 1; ls {words}")
         self.assertEqual((run.stdout.split(), run.stderr.count("\n")), (files[1:2], 3))
         self.assertFalse(any(map(os.path.exists, files)))
+
+    def test_a_lock_on_a_file_of_the_machine_is_of_one_host(self):
+        # A host sees this folder as it is, without an overlay.
+        with tempfile.TemporaryDirectory(dir="/dev/shm") as folder, \
+                open(f"{folder}/file", "w", encoding="utf-8") as file:
+            fcntl.flock(file, fcntl.LOCK_EX)
+            tries = f"sleep 1; flock -n {file.name} echo %s || echo held"
+            self.assertEqual(self.output(f"1:flock {file.name} sleep 5", "1:" + tries % "same",
+                                         "2:sleep 1; " + tries % "other"), ["held", "other"])
 
     def test_a_process_changes_its_user_once(self):
         change = "setpriv --reuid 7 --regid 8 --groups 9"

@@ -211,8 +211,6 @@ REFUSED(create_a_file, "to change new") { SHOW(creat("new", 0600)); }
 
 REFUSED(change_an_open_file, "fchmod") { SHOW(fchmod(open(".", O_RDONLY), 0700)); }
 
-REFUSED(lock_a_file_of_the_machine, "flock") { SHOW(flock(open(".", O_RDONLY), LOCK_EX)); }
-
 REFUSED(memory_of_system_v, "shmget") {
   SHOW(shmctl(shmget(IPC_PRIVATE, 1, 0600), IPC_RMID, nullptr));
 }

@@ -80,7 +80,31 @@ class Reader {
       return read_java_deadlock(line);
     if (!is_indented(line) && is_indented(peek()) && trimmed(peek()).starts_with("at "))
       return read_exception(line);
+    if (line.contains("==ERROR: AddressSanitizer: ")) return read_sanitizer(line);
+    if (line.starts_with("SUMMARY: AddressSanitizer: ") && !found.empty()) found.back().end = next_;
     note_end_of_go(line);
+  }
+
+  // Its first stack is that of the wrong access: "#0 0x11a9 in append(int) /src/log.cc:12:3"
+  void read_sanitizer(std::string_view heading) {
+    const std::string_view error = after(heading, "Sanitizer: ");
+    Stack stack{.thread = "AddressSanitizer", .state = kept(before(error, " on "))};
+    stack.cause = kept(before(error.substr(error.starts_with("attempting ") ? 11 : 0), " "));
+    std::ranges::replace(stack.cause, '-', '_');  // a fingerprint would drop them
+    while (!peek().empty() && !is_indented(peek())) ++next_;
+    for (; trimmed(peek()).starts_with('#'); ++next_) {
+      const std::string_view line = before(peek(), " (BuildId");
+      const std::string_view path = line.substr(line.rfind(' ') + 1);
+      std::string_view function = after(line.substr(0, line.rfind(' ')), " in ");
+      function = function.substr(0, function.rfind('('));
+      const bool has_source = !path.starts_with('(');
+      stack.frames.push_back({kept(function), has_source ? file_of(path) : "",
+                              file_of(has_source ? path : between(path, "(", ")")),
+                              is_library_function(function) || function.starts_with("__") ||
+                                  path.contains("/asan") || path.contains("/libasan") ||
+                                  path.contains("/sanitizer_common/")});
+    }
+    add(std::move(stack), /*is_of_error=*/true);
   }
 
   // -- Go

@@ -11,7 +11,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace results = plumbline::test_results;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  for (const auto read : {results::read_junit, results::read_tap}) {
+  for (const auto read : {results::read_junit, results::read_tap, results::read_printed}) {
     for (const results::FailedTest& test : read(text)) {
       if (test.name.empty() || test.place.find('\n') != std::string::npos) std::abort();
     }

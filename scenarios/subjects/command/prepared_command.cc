@@ -77,7 +77,7 @@ PreparedCommand::PreparedCommand(const scenarios::Scenario& scenario)
     std::istringstream words(one.substr(one.find('=') + 1));
     for (std::string word; words >> word;) hosts_.host_folders.push_back(word);
   }
-  if (!spec_.crash) hosts_.environment = with_variables_for_reports(hosts_.environment);
+  if (!spec_.crash) build_folders_ = prepare_for_runners(program.command.front(), hosts_);
   inputs_ = programs::settings_of(scenario_);
 }
 
@@ -122,10 +122,12 @@ Errand PreparedCommand::check(const sim::DiskState& disk, const crash::CallLog& 
 // Programs write beside their sources, so the current folder is on the disk too, if Linux allows.
 Status PreparedCommand::run_setup() {
   const Errand setup{"setup", spec_.setup, nullptr, milliseconds(scenario_.duration_ms)};
+  const std::vector<std::string> given = hosts_.host_folders;
+  hosts_.host_folders.append_range(build_folders_);
   hosts_.host_folders.push_back(hosts_.folder);
   setup_ = run(setup, &inputs_);
   if (setup_.stopped && setup_.stopped->kind == "cannot-start") {
-    hosts_.host_folders.pop_back();
+    hosts_.host_folders = given;
     setup_ = run(setup, &inputs_);
   }
   if (!setup_.has_succeeded()) return refuse(setup, "the setup fails", setup_, "");

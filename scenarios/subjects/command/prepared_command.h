@@ -64,6 +64,7 @@ class PreparedCommand {
   const scenarios::Scenario scenario_;
   const scenarios::ServerSpec& spec_;
   hosts::Options hosts_;
+  std::vector<std::string> build_folders_;  // see prepare_for_runners()
   inputs::Inputs inputs_;
   std::vector<std::string> cautions_;
   std::vector<scenarios::Gap> gaps_;

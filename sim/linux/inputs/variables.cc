@@ -35,13 +35,14 @@ std::vector<std::string> overridden(const std::vector<std::string>& variables,
 }
 
 bool locates_runtime(const std::string& name) {
-  constexpr std::string_view kPrefixes[] = {
-      "PATH=",        "HOME=",       "LD_LIBRARY_PATH=", "PYTHONPATH=",  "PYTHONHOME=",
-      "VIRTUAL_ENV=", "PYENV_ROOT=", "PYENV_VERSION=",   "NODE_PATH=",   "NODENV_",
-      "NVM_DIR=",     "VOLTA_HOME=", "RUBYLIB=",         "GEM_",         "BUNDLE_",
-      "RBENV_",       "JAVA_HOME=",  "CLASSPATH=",       "DOTNET_ROOT=", "ASDF_",
-      "MISE_",        "ERL_LIBS="};
-  return std::ranges::any_of(kPrefixes, [&](auto one) { return (name + "=").starts_with(one); });
+  static const std::set<std::string> kPrefixes = words_in(
+      "PATH= HOME= LD_LIBRARY_PATH= PYTHONPATH= PYTHONHOME= VIRTUAL_ENV= PYENV_ROOT= "
+      "PYENV_VERSION= NODE_PATH= NODENV_ NVM_DIR= VOLTA_HOME= RUBYLIB= GEM_ BUNDLE_ RBENV_ "
+      "JAVA_HOME= CLASSPATH= DOTNET_ROOT= ASDF_ MISE_ ERL_LIBS= GOROOT= GOPATH= GOCACHE= "
+      "GOMODCACHE= XDG_CACHE_HOME= CARGO_HOME= CARGO_TARGET_DIR= RUSTUP_HOME=",
+      "_=");
+  return std::ranges::any_of(kPrefixes,
+                             [&](const auto& one) { return (name + "=").starts_with(one); });
 }
 
 bool is_of_session(const std::string& name) {

@@ -19,7 +19,9 @@ struct FailedTest {
 std::vector<FailedTest> read_junit(std::string_view text);
 // Other output may lie between its lines.
 std::vector<FailedTest> read_tap(std::string_view text);
-// For a file in either format.
+// What `go test`, `cargo test`, `node --test`, the console launcher of JUnit and ctest print.
+std::vector<FailedTest> read_printed(std::string_view text);
+// For a file of JUnit XML or TAP.
 std::vector<FailedTest> read_report(std::string_view text);
 // Whether a file that begins with these bytes may have one of them.
 bool may_be_report(std::string_view beginning);

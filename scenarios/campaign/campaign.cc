@@ -1,6 +1,8 @@
 #include "scenarios/campaign/campaign.h"
 
 #include <filesystem>
+#include <tuple>
+#include <utility>
 
 #include "nodes/base/hash.h"
 #include "reports/campaign/suite.h"
@@ -53,8 +55,12 @@ SeedJob job_of_seed(const CampaignOptions& options, std::uint64_t seed) {
 Status Campaign::open_results() {
   const auto note = [this](const std::string& line) {
     const reports::Json json = reports::parsed(line);
-    if (reports::text_in(json, "verdict") != "infrastructure")
-      have_[reports::run_key(json)] = identity_of_violation(json);
+    if (reports::text_in(json, "verdict") == "infrastructure") return;
+    have_[reports::run_key(json)] = identity_of_violation(json);
+    if (!options_.needs_pass || reports::text_in(json, "scenario") != options_.suite.front().name)
+      return;
+    constant_.add(json);
+    has_open_failure_ = has_open_failure_ || has_open_failure(json, options_.accepted);
   };
   return results_.open(std::filesystem::path(options_.out) / "results.jsonl", note);
 }
@@ -201,12 +207,92 @@ void Campaign::complete_traces(const std::string& line, ForkPool& pool) {
 void Campaign::record(std::string line, std::uint64_t cpu_us, bool has_traces, ForkPool& pool) {
   if (const reports::Json json = reports::parsed(line); is_failure(json)) {
     ++progress_.failures;
+    has_open_failure_ = has_open_failure_ || has_open_failure(json, options_.accepted);
     if (options_.has_crash_points()) identities_.insert(reports::text_in(json, "identity"));
     if (!has_traces) complete_traces(line, pool);
   }
   line.pop_back();  // the closing brace: what only the parent knows is added
   if (written_) written_ = results_.append(line + ",\"cpu_us\":" + std::to_string(cpu_us) + "}");
   ++progress_.done;
+}
+
+void Campaign::finish_job(std::uint64_t number, std::string line, const JobEnd& end,
+                          ForkPool& pool) {
+  if (options_.has_crash_points())
+    similar_.end(number, identity_of_violation(reports::parsed(line)));
+  record(std::move(line), end.cpu_us, end.has_answer() && scenario_of(number).subject().is_foreign,
+         pool);
+  // A report shows the lowest seeds of a failure, which those of regressions need not be.
+  if (end.has_answer() && number >= options_.regressions.size()) count_saved_assertions(end.answer);
+  open_points_.erase(number);
+  count_points();
+}
+
+// Tries the first seeds of this shard, whatever limits the campaign has. One in four also runs
+// without preemption, because most races then stay hidden.
+void Campaign::seek_pass(const ForkPool::Options& limits, const std::function<void()>& tick) {
+  if (options_.on_slow_seed) options_.on_slow_seed("looking for a schedule that passes");
+  std::deque<SeedJob> jobs;
+  std::uint64_t schedules = constant_.seeds_to_try();
+  for (std::uint64_t i = 0; i < constant_.seeds_to_try(); ++i) {
+    const SeedJob one = job_of_seed(
+        options_, options_.first_seed + options_.shard.index - 1 + i * options_.shard.count);
+    if (i % 4 == 0 && !one.request.scenario.faults.empty()) {
+      jobs.emplace_back(one).request.scenario.faults.clear();
+      ++schedules;
+    }
+    if (!constant_.has_saved(one.request.seed)) jobs.push_back(one);
+  }
+  std::uint64_t next = 0;
+  const auto source = [&]() -> std::optional<std::pair<std::uint64_t, ForkPool::Job>> {
+    if (next == jobs.size()) return std::nullopt;
+    const SeedJob& one = jobs[next];
+    return std::pair(next++, ForkPool::Job([&one] { return try_seed(one); }));
+  };
+  const auto add = [&](std::uint64_t, const JobEnd& end) {
+    constant_.add(reports::parsed(end.answer));
+  };
+  const auto stop = [&] { return constant_.is_ruled_out() || limits.interrupted(); };
+  ForkPool(limits).run(source, add, stop, tick);
+  if (!stop()) progress_.constant_failure = constant_.describe(schedules, options_.out);
+}
+
+// While the command may fail in every schedule, its failures wait for their lines, and only seeds
+// begin that seek_pass() would try too. So the number of jobs does not change that verdict.
+void Campaign::run_seeds(ForkPool& pool, const ForkPool::Options& limits,
+                         const std::function<bool()>& stop, const std::function<void()>& tick) {
+  std::vector<std::tuple<std::uint64_t, std::string, JobEnd>> waiting;
+  std::uint64_t begun = 0;
+  const auto source = [&]() -> std::optional<std::pair<std::uint64_t, ForkPool::Job>> {
+    if (may_fail_always() && (constant_.is_suspected() || begun == ConstantFailure::kSeedsMin))
+      return std::nullopt;
+    auto next = next_job();
+    if (!next) return std::nullopt;
+    if (next->first >= options_.regressions.size()) ++begun;
+    return std::pair(next->first,
+                     ForkPool::Job([job = std::move(next->second)] { return run_seed(job); }));
+  };
+  const auto release = [&] {
+    for (auto& [number, line, end] : std::exchange(waiting, {}))
+      finish_job(number, std::move(line), end, pool);
+  };
+  const auto finish = [&](std::uint64_t number, const JobEnd& end) {
+    std::string line = end.has_answer() ? end.answer : line_of_dead_job(job(number), end);
+    if (limits.interrupted() &&
+        reports::text_in(reports::parsed(line), "verdict") == "infrastructure")
+      return progress_.abandoned.push_back(run_name(job(number).request));
+    if (!may_fail_always() || number < options_.regressions.size())
+      return finish_job(number, std::move(line), end, pool);
+    constant_.add(reports::parsed(line));
+    waiting.emplace_back(number, std::move(line), end);
+    if (constant_.is_ruled_out()) release();
+  };
+  pool.run(source, finish, stop, tick);
+  if (!options_.needs_pass) return;
+  if (constant_.is_suspected() && !limits.interrupted()) seek_pass(limits, tick);
+  if (!progress_.constant_failure.empty()) return;
+  release();
+  pool.run(source, finish, stop, tick);
 }
 
 void Campaign::search(ForkPool::Options limits, const std::function<bool()>& stop,
@@ -233,12 +319,14 @@ Status Campaign::run(const std::function<bool()>& interrupted,
   const std::uint64_t started = monotonic_seconds();
   const auto stop = [&] {
     const bool out_of_time = options_.time_budget_seconds != 0 &&
+                             next_ >= options_.regressions.size() + options_.seeds_min &&
                              monotonic_seconds() - started >= options_.time_budget_seconds;
     // Many disks show one mistake.
     const std::uint64_t failures =
         options_.has_crash_points() ? identities_.size() : progress_.failures;
     const bool enough = options_.failures_max != 0 && failures >= options_.failures_max;
-    return out_of_time || enough || interrupted() || !written_;
+    const bool has_found = options_.ends_at_open_failure && has_open_failure_;
+    return out_of_time || enough || has_found || interrupted() || !written_;
   };
   ForkPool::Options limits = options_.pool;
   limits.interrupted = interrupted;
@@ -249,27 +337,7 @@ Status Campaign::run(const std::function<bool()>& interrupted,
     if (options_.on_slow_seed) options_.on_slow_seed(run_name(job(number).request) + " " + text);
   };
   ForkPool pool(of_seeds);
-  const auto source = [&]() -> std::optional<std::pair<std::uint64_t, ForkPool::Job>> {
-    auto next = next_job();
-    if (!next) return std::nullopt;
-    return std::pair(next->first,
-                     ForkPool::Job([job = std::move(next->second)] { return run_seed(job); }));
-  };
-  const auto finish = [&](std::uint64_t number, const JobEnd& end) {
-    std::string line = end.has_answer() ? end.answer : line_of_dead_job(job(number), end);
-    if (interrupted() && reports::text_in(reports::parsed(line), "verdict") == "infrastructure")
-      return progress_.abandoned.push_back(run_name(job(number).request));
-    if (options_.has_crash_points())
-      similar_.end(number, identity_of_violation(reports::parsed(line)));
-    record(std::move(line), end.cpu_us,
-           end.has_answer() && scenario_of(number).subject().is_foreign, pool);
-    // A report shows the lowest seeds of a failure, which those of regressions need not be.
-    if (end.has_answer() && number >= options_.regressions.size())
-      count_saved_assertions(end.answer);
-    open_points_.erase(number);
-    count_points();
-  };
-  pool.run(source, finish, stop, [&] { tick(progress_); });
+  run_seeds(pool, limits, stop, [&] { tick(progress_); });
   count_points();
   for (const std::uint64_t number : pool.abandoned()) {
     progress_.abandoned.push_back(run_name(job(number).request));

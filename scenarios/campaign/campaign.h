@@ -4,10 +4,12 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "scenarios/campaign/constant_failure.h"
 #include "scenarios/campaign/fork_pool.h"
 #include "scenarios/campaign/line_file.h"
 #include "scenarios/campaign/seed_job.h"
@@ -46,6 +48,12 @@ struct CampaignOptions {
   std::function<void(const std::string&)> on_slow_seed = {};
   bool runs_all_cases = false;  // of the crash points, in place of `count` seeds
   bool checks_put_off = true;   // the disks that SimilarDisks puts off, after all others
+  std::uint64_t seeds_min = 0;  // the time budget holds only after these
+  // The identities of --accept. They matter only to the next two.
+  std::vector<std::string> accepted = {};
+  bool ends_at_open_failure = false;
+  // For a suite of one command: if it fails in every schedule, its seeds get no line.
+  bool needs_pass = false;
 
   // The campaign then ends with the last case of the scenario, if that comes before `count`.
   bool has_crash_points() const { return suite.size() == 1 && suite.front().has_crash_points(); }
@@ -68,8 +76,9 @@ struct CampaignProgress {
   std::uint64_t points_done = 0;
   std::uint64_t points_begun = 0;  // at least one of their cases
   std::uint64_t groups = 0;
-  std::uint64_t groups_done = 0;  // with one of `points_done`
-  std::uint64_t put_off = 0;      // disks of these points that have not begun
+  std::uint64_t groups_done = 0;      // with one of `points_done`
+  std::uint64_t put_off = 0;          // disks of these points that have not begun
+  std::string constant_failure = {};  // its description, if the command fails in every schedule
 };
 
 // The job of one seed of the campaign.
@@ -82,7 +91,8 @@ bool checks_determinism(const CampaignOptions& options, std::uint64_t seed);
 // the lines add up to is read from the file by `reports`.
 class Campaign {
  public:
-  explicit Campaign(CampaignOptions options) : options_(std::move(options)) {}
+  explicit Campaign(CampaignOptions options)
+      : options_(std::move(options)), constant_(options_.accepted) {}
 
   // Errors: kIo when results cannot be written. Once `interrupted` holds, running seeds get two
   // seconds to end. Those of a program then get a line only if they have already failed.
@@ -112,8 +122,15 @@ class Campaign {
   void complete_traces(const std::string& line, ForkPool& pool);
   // `has_traces`: the job has completed the traces of its failures.
   void record(std::string line, std::uint64_t cpu_us, bool has_traces, ForkPool& pool);
+  void finish_job(std::uint64_t number, std::string line, const JobEnd& end, ForkPool& pool);
+  bool may_fail_always() const { return options_.needs_pass && !constant_.is_ruled_out(); }
+  void run_seeds(ForkPool& pool, const ForkPool::Options& limits, const std::function<bool()>& stop,
+                 const std::function<void()>& tick);
+  void seek_pass(const ForkPool::Options& limits, const std::function<void()>& tick);
 
   CampaignOptions options_;
+  ConstantFailure constant_;
+  bool has_open_failure_ = false;
   CampaignProgress progress_;
   std::uint64_t next_ = 0;
   bool has_last_case_ = false;  // all cases of the crash points have been drawn

@@ -33,6 +33,7 @@
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/suite_reports.h"
 #include "scenarios/cli/terminal.h"
+#include "scenarios/run/preflight.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
 #include "scenarios/spec/subject.h"
@@ -48,6 +49,8 @@ using scenarios::CampaignProgress;
 // Few, because `sim` without arguments is the first command of a new user.
 constexpr std::uint64_t kSeedsPerStore = 15;
 constexpr std::uint64_t kCrashSecondsByDefault = 300;
+constexpr std::uint64_t kRunSecondsByDefault = 10;
+constexpr std::uint64_t kSeedsWithoutEnd = std::uint64_t{1} << 40;
 
 struct SimArguments {
   std::vector<std::string> scenarios;
@@ -68,6 +71,7 @@ struct SimArguments {
   bool reuses_results = true;
   bool runs_all_cases = false;  // of crash points, in place of seeds
   bool checks_put_off = true;
+  bool runs_for_a_time = false;  // in place of a number of seeds
   ReportArguments report;
 };
 
@@ -136,7 +140,19 @@ Status choose_seeds(const Program& program, const SimArguments& arguments,
   if (!base) return base.error();
   options.first_seed = range->first.value_or(*base);
   options.count = range->count;
+  if (!arguments.runs_for_a_time) return {};
+  if (arguments.time_budget == 0) {
+    options.time_budget_seconds = kRunSecondsByDefault;
+    options.seeds_min = options.count;
+  }
+  options.count = kSeedsWithoutEnd;
+  options.ends_at_open_failure = arguments.max_failures == 0;
   return {};
+}
+
+bool is_test_command(const scenarios::Scenario& scenario) {
+  return scenario.system == scenarios::kCommandSubject.system && !scenario.has_crash_points() &&
+         !is_preflight(scenario);
 }
 
 std::vector<std::string> all_probes() {
@@ -188,6 +204,8 @@ Status to_options(const Program& program, const SimArguments& arguments,
   options.pool.jobs = std::max(1U, arguments.jobs);
   if (const Status seeds = choose_seeds(program, arguments, options); !seeds) return seeds;
   if (const Status chosen = choose_scenarios(program, paths, options); !chosen) return chosen;
+  options.needs_pass = arguments.seed.empty() && !options.guided && options.suite.size() == 1 &&
+                       is_test_command(options.suite.front());
   if (arguments.names_determinism) return {};
   for (const scenarios::Scenario& one : options.suite)
     options.determinism_percent =
@@ -231,9 +249,11 @@ reports::CampaignRecord campaign_record(const Program& program, const SimArgumen
     const scenarios::Scenario& scenario = job.request.scenario;
     record.scenario_hashes.emplace(scenario.name, scenarios::scenario_hash_text(scenario));
   }
-  record.id = options.runs_all_cases ? "the crash points"
-                                     : "the " + reports::counted(options.count, "seed") + " from " +
-                                           scenarios::seed_text(options.first_seed);
+  const std::string seeds =
+      options.count == kSeedsWithoutEnd ? "seeds" : reports::counted(options.count, "seed");
+  record.id = options.runs_all_cases
+                  ? "the crash points"
+                  : "the " + seeds + " from " + scenarios::seed_text(options.first_seed);
   record.id += " (suite " + hex16(hash).substr(0, 8) + ")";
   // A sample of all stores, or one seed of a suite, does not ask for each scenario.
   if (!tests_all_stores(program, arguments) && (options.runs_all_cases || options.count > 0) &&
@@ -277,17 +297,20 @@ Status note_campaign(const std::string& out, reports::CampaignRecord record) {
   return !opened || is_known ? opened : file.append(line);
 }
 
-// Adds a note about the seeds that did not run.
+// Adds a note about the seeds that did not run. Errors: kInvalid for a command that fails in every
+// schedule, and those of Campaign::run().
 Status run_campaign(CampaignOptions options, const TerminalOptions& terminal,
                     std::vector<std::string>& notes, reports::CampaignRecord& record) {
   const std::string out = options.out;
   const bool counts_points = options.has_crash_points();
+  const bool has_no_count = options.count == kSeedsWithoutEnd;
   milliseconds_since_start();
   const scenarios::Scenario& first = options.suite.front();
   reports::Progress progress(
       progress_style(terminal),
-      counts_points ? options.systems->of(first).draw_crash(first, 0).points
-                    : options.shard.share_of(options.count) + options.regressions.size(),
+      counts_points  ? options.systems->of(first).draw_crash(first, 0).points
+      : has_no_count ? 0
+                     : options.shard.share_of(options.count) + options.regressions.size(),
       counts_points ? "crash points" : "seeds");
   const auto done = [&](const CampaignProgress& p) {
     return counts_points ? p.points_done : p.done;
@@ -302,6 +325,10 @@ Status run_campaign(CampaignOptions options, const TerminalOptions& terminal,
     print_progress("%s", progress.update(done(p), p.failures, elapsed()).c_str());
   });
   const CampaignProgress& end = campaign.progress();
+  if (!end.constant_failure.empty()) {
+    print_progress("%s", progress.clear().c_str());
+    return Error{Errc::kInvalid, end.constant_failure};
+  }
   if (ran) print_progress("%s", progress.finish(done(end), end.failures, elapsed()).c_str());
   if (counts_points) record.crash_points = {end.points_done, end.points};
   record.crash_points_begun = end.points_begun;
@@ -311,6 +338,10 @@ Status run_campaign(CampaignOptions options, const TerminalOptions& terminal,
     complain(run + " was still running, and has no verdict; repeat the command to run it again");
   }
   notes.insert(notes.end(), end.notes.begin(), end.notes.end());
+  if (has_no_count) {
+    notes.push_back("ran " + reports::counted(end.done - end.skipped, "schedule") +
+                    "; for more, give --seeds" + (end.failures == 0 ? " or --time-budget" : ""));
+  }
   if (end.skipped > 0) {
     notes.push_back("skipped " + reports::counted(end.skipped, "seed") + " with a result in " +
                     out + " for the same build and inputs; remove that folder to run all seeds");
@@ -350,6 +381,8 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
   if (!prepared) return fail_with(Exit::kUsage, prepared.error().detail);
   options.regressions = std::move(regressions->jobs);
   for (scenarios::SeedJob& job : options.regressions) job.plant = options.plant;
+  for (const reports::Acceptance& line : prepared->acceptances)
+    options.accepted.push_back(line.identity);
   reports::CampaignRecord record = campaign_record(program, arguments, *paths, options);
   catch_interrupts();
   auto notes = set_outdated_results_aside(
@@ -360,6 +393,8 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
   if (ran) ran = run_campaign(options, arguments.report.terminal, *notes, record);
   record.finished = !interrupted();
   if (ran) ran = note_campaign(arguments.out, record);
+  if (!ran && ran.error().code == Errc::kInvalid)
+    return fail_with(Exit::kUsage, ran.error().detail);
   if (!ran) return fail_with(Exit::kInfrastructure, ran.error().message());
   ReportContext context = *prepared;
   context.notes = *notes;
@@ -398,6 +433,8 @@ Exit run_made_suite(const Program& program, SimArguments arguments,
       return fail_with(Exit::kInfrastructure, written.error().detail);
     arguments.scenarios.push_back(file);
   }
+  arguments.runs_for_a_time =
+      !arguments.seeds && arguments.search != "guided" && is_test_command(suite->front());
   if (!arguments.seeds) arguments.seeds = std::to_string(suite->front().subject().seeds);
   return run_sim(program, arguments);
 }
@@ -519,8 +556,11 @@ void add_sim(CLI::App& app, Program& program) {
   std::string default_seeds = std::to_string(scenarios::kStoreSubject.seeds);
   if (!program.store_suites.empty())
     default_seeds += "; without SCENARIO " + std::to_string(kSeedsPerStore) + " for each store";
-  if (program.add_subject_options)
-    default_seeds += "; with --bin or --server " + std::to_string(scenarios::kScriptSubject.seeds);
+  if (program.add_subject_options) {
+    default_seeds += "; with --bin or --server " + std::to_string(scenarios::kScriptSubject.seeds) +
+                     "; with --run all that fit into " + std::to_string(kRunSecondsByDefault) +
+                     " s";
+  }
   add_campaign_options(command, program, arguments.get(), default_seeds);
   Program::MakeSuite make = [](const auto&) { return Suite(); };
   if (program.add_subject_options) make = program.add_subject_options(*command, program);

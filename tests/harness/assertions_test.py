@@ -33,6 +33,12 @@ class Asserting(Simulated):
         (self.place.path / "accepted").write_text(lines, "utf-8")
         return "--accept=accepted"
 
+    def know_wrong(self):
+        """The command is known to fail, so it has findings. This line accepts nothing any more."""
+        line = "command/violation/assertion/always-wrong 2020-01-01\n"
+        (self.place.path / "expired").write_text(line, "utf-8")
+        return "--accept=expired"
+
 
 class Campaigns(Asserting):
     def test_each_kind_fails_a_run_or_a_campaign_as_the_convention_says(self):
@@ -51,14 +57,15 @@ class Campaigns(Asserting):
                 ("reachability", False, declared, "held", PASSED)):
             with self.subTest(kind=kind, must_hit=must_hit, record=record):
                 test = self.command(say(id="it", assert_type=kind, must_hit=must_hit, **record))
-                self.assertRegex(self.sim(test, "--faults=none", code=code),
+                self.assertRegex(self.sim(test, "--faults=none", "--seed=1", code=code),
                                  rf"(?m)^properties: 1 {status}\n  {status}.* it$")
 
     def test_one_that_always_fails_hides_neither_another_one_nor_a_crash(self):
         name = "<b>\x1b[2J"
         test = self.command(WRONG + say(id=name, condition=False, details={"sum": 7}) +
                             say(id="right", condition=True) + "exit 3")
-        told = self.sim(test, "--faults=none", "--jobs=1", seeds=6, code=VIOLATION)
+        told = self.sim(test, "--faults=none", "--jobs=1", self.know_wrong(), seeds=6,
+                        code=VIOLATION)
         self.assertIn("properties: 2 failed, 1 held", told)
         self.assertIn('details: {"sum":7}', told)
         self.assertNotIn("\x1b", told)
@@ -79,7 +86,7 @@ class Campaigns(Asserting):
 
     def test_the_ledger_proves_a_fix_although_another_assertion_still_fails(self):
         def night(text):
-            return self.tool("sim", self.command(WRONG + text), "--faults=none", "--seeds=1",
+            return self.tool("sim", self.command(WRONG + text), "--faults=none", "--seed=1",
                              "--ledger=ledger.db", "--explain=600", code=VIOLATION)
         night(say(id="second", condition=False))
         run = "out/" + self.groups()["assertion/second"]["examples"][0]["run"]
@@ -93,8 +100,8 @@ class Campaigns(Asserting):
         test = self.command(WRONG + say(id="second", condition=False) +
                             say(id="rare", assert_type="sometimes", condition=False))
         for shard in "12":
-            told = self.sim(test, "--faults=none", f"--shard={shard}/2", f"--out=s{shard}", seeds=2,
-                            code=VIOLATION)
+            told = self.sim(test, "--faults=none", f"--shard={shard}/2", f"--out=s{shard}",
+                            self.know_wrong(), seeds=2, code=VIOLATION)
             self.assertNotIn("too little was tested", told)
         told = self.tool("merge", "s1", "s2", "--out=all", "--explain=0", code=VIOLATION)
         self.assertRegex(told, r'(?s)failed in 2 of 2 seeds +always +second.*has met .* "rare"')

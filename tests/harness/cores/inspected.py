@@ -47,7 +47,9 @@ class Case(unittest.TestCase):
         return done.stdout + done.stderr
 
     def sim(self, *words, code=PASSED):
-        return self.plumbline("sim", *ONE_SEED, *words, code=code)
+        # Only with --seed is a command a finding that fails in every schedule.
+        named = ["--seed=1"] if code == VIOLATION else []
+        return self.plumbline("sim", *ONE_SEED, *named, *words, code=code)
 
     def crash(self, *words, code):
         return self.plumbline("crash", "--out=out", "--jobs=1", *words, code=code)

@@ -294,7 +294,7 @@ class Tests(Case):
     def test_a_command_that_cannot_start_or_end_is_named(self):
         self.assertRegex(self.sim("./missing", code=2), "(?s)does not start.*missing: not found")
         self.assertIn("--nodes has no meaning with --run", self.sim("true", "--nodes=3", code=2))
-        self.assertIn("hangs", self.sim("sleep 100", "--time=5", "--explain=0", code=1))
+        self.assertIn("hangs", self.sim("sleep 100", "--time=5", "--explain=0", "--seed=1", code=1))
 
 
 class OurStore(Case):

@@ -58,7 +58,7 @@ class Case(unittest.TestCase):
         return {one["identity"]: one for one in suite.get("failures", [])}
 
     def sim(self, *words, code=1):
-        return self.campaign("sim", "--faults=none", "--seeds=1", "--explain=0", *words, code=code)
+        return self.campaign("sim", "--faults=none", "--seed=1", "--explain=0", *words, code=code)
 
     def run_line(self, line, *words, code=1):
         return self.sim(f"--run={line}", "--time=5", *words, code=code)

@@ -154,7 +154,7 @@ class Crashes(Case):
         self.assert_reported(marked_line("faulty.c"))
         self.prepare()
         command = self.campaign("sim", f"--run=cd $DATA; BUG=crash {built('c')} work 20",
-                                "--seeds=1", "--explain=0")
+                                "--seed=1", "--explain=0")
         self.assertEqual(command["property"], IN_C)
 
     def test_names_of_a_program_stay_text(self):
@@ -194,7 +194,7 @@ class Hangs(Case):
         self.node(f"env BUG=sleep {built('c')} node")
         self.assert_reported(rf"sleeps{IN_LIBC}update_index")
         self.prepare()
-        self.campaign("sim", f"--run=cd $DATA; BUG=sleep {built('c')} work 20", "--seeds=1",
+        self.campaign("sim", f"--run=cd $DATA; BUG=sleep {built('c')} work 20", "--seed=1",
                       "--time=5", "--explain=0")
         self.assert_reported(rf"sleeps{IN_LIBC}update_index")
 
@@ -287,7 +287,7 @@ class Long(Case):
     def test_a_deadlock_in_java_shows_its_methods(self):
         self.prepare()
         subprocess.run(["javac", "-d", self.place.path, HERE / "Faulty.java"], check=True)
-        self.campaign("sim", "--run=java -Xint -cp . Faulty", "--seeds=1", "--time=5",
+        self.campaign("sim", "--run=java -Xint -cp . Faulty", "--seed=1", "--time=5",
                       "--explain=0")
         self.assertRegex(self.output, r"BLOCKED.*\s+Faulty.lockBoth \(Faulty.java:\d+\)")
 

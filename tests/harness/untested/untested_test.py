@@ -101,8 +101,8 @@ RUN = [
         INDETERMINATE, "no seed has met the assertion",
         run(record(assert_type="sometimes", condition=True))),
     Row("a false assertion whose details are no JSON",
-        run(record(assert_type="always", condition=False, details=math.nan)), VIOLATION, "is false",
-        run(record(assert_type="always", condition=True, details=math.nan))),
+        run(record(assert_type="always", condition=False, details=math.nan), "--seed=1"), VIOLATION,
+        "is false", run(record(assert_type="always", condition=True, details=math.nan))),
     Row("named preemption of a single thread", run("exit 0", "--faults=preempt"), INDETERMINATE,
         "names preempt, which has struck in no seed", run(THREADS, "--faults=preempt")),
 ]

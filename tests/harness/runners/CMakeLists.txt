@@ -1,0 +1,1 @@
+plumbline_script(runners PROGRAMS CASES Constant Budget Tools Long)

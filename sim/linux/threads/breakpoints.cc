@@ -3,7 +3,6 @@
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include <array>
 #include <bit>
@@ -32,15 +31,12 @@ bool set_breakpoint(const Tracee& thread, Word address, Breakpoints::Site& site,
   return ::ptrace(PTRACE_POKETEXT, thread.tid(), aligned, std::bit_cast<Word>(bytes)) == 0;
 }
 
-int cause_of_trap(const Tracee& thread) {
+// If a SIGTRAP of the program was pending, the
+// kernel has reported that one in place of ours.
+void undo_trap(Program& program, Thread& thread) {
   siginfo_t info{};
   ::ptrace(PTRACE_GETSIGINFO, thread.tid(), 0, &info);
-  return info.si_code;
-}
-
-// Returns whether the trap has changed anything. If a SIGTRAP of the program was pending, the
-// kernel has reported that one in place of ours.
-bool undo_trap(Program& program, Thread& thread, bool was_pending) {
+  const bool was_pending = info.si_code != SI_KERNEL;
   SignalAction& action = program.threads.at(thread.process).trap_action;
   if (const auto changed = std::exchange(thread.new_trap_action, {})) action = *changed;
   const bool ignores = action.handler == reinterpret_cast<Word>(SIG_IGN);
@@ -48,16 +44,14 @@ bool undo_trap(Program& program, Thread& thread, bool was_pending) {
   // Go handles all signals, but blocks them only in its runtime, which has no sites.
   const bool is_lost =
       ignores || (handles && !thread.breakpoints->is_of_go && !thread.has_handler(SIGTRAP));
-  if (is_lost) {
-    thread.store(thread.scratch, action);
-    thread.between_instructions(
-        [&] { thread.inject({SYS_rt_sigaction, {SIGTRAP, thread.scratch, 0, sizeof(Word)}}); });
-  }
+  if (is_lost) thread.store(thread.scratch, action);
+  const auto repair = [&] {
+    if (is_lost) thread.inject({SYS_rt_sigaction, {SIGTRAP, thread.scratch, 0, sizeof(Word)}});
+    if (was_pending) thread.inject({SYS_tkill, {static_cast<Word>(thread.tid()), SIGTRAP}});
+  };
+  if (is_lost || was_pending) thread.between_instructions(repair);
   if (was_pending || (is_lost && handles))
     thread.block_signals(thread.blocked_signals() | Word{1} << (SIGTRAP - 1));
-  if (was_pending)
-    ::syscall(SYS_tgkill, program.real_pids.at(thread.process), thread.tid(), SIGTRAP);
-  return is_lost || was_pending;
 }
 
 }  // namespace
@@ -77,16 +71,16 @@ void Breakpoints::remove(const Tracee& thread, Word address) {
 }
 
 void Breakpoints::rest(const Tracee& thread, Word address) {
-  set_breakpoint(thread, address, sites_.at(address), false);
+  Site* const site = find(address);
+  if (site == nullptr || !site->is_armed) return;
+  set_breakpoint(thread, address, *site, false);
   resting_.push_back(address);
 }
 
-std::int64_t Breakpoints::arm_resting(const Tracee& thread) {
-  const std::vector<Word> all = std::exchange(resting_, {});
-  for (const Word address : all) {
+void Breakpoints::arm_resting(const Tracee& thread) {
+  for (const Word address : std::exchange(resting_, {})) {
     if (Site* const site = find(address)) set_breakpoint(thread, address, *site, true);
   }
-  return std::ssize(all);
 }
 
 std::optional<Word> Breakpoints::take_hit(Program& program, Thread& thread, int status) {
@@ -94,25 +88,8 @@ std::optional<Word> Breakpoints::take_hit(Program& program, Thread& thread, int 
   const Site* const site = status == W_STOPCODE(SIGTRAP) ? find(address) : nullptr;
   if (site == nullptr || !site->is_armed) return std::nullopt;
   thread.change_registers().rip = address;
-  if (undo_trap(program, thread, cause_of_trap(thread) != SI_KERNEL)) remove(thread, address);
+  undo_trap(program, thread);
   return address;
-}
-
-std::optional<int> Breakpoints::step_over(Program& program, Thread& thread) {
-  const Word address = thread.registers().rip;
-  Site* const site = find(address);
-  if (site == nullptr || !site->is_armed) return std::nullopt;
-  set_breakpoint(thread, address, *site, false);
-  int status = 0;
-  int cause = TRAP_BRKPT;  // a copy of a parked thread first reports the end of a system call
-  while (cause == TRAP_BRKPT) {
-    status = thread.step();
-    cause = status == W_STOPCODE(SIGTRAP) ? cause_of_trap(thread) : 0;
-  }
-  set_breakpoint(thread, address, *site, true);
-  if (cause != TRAP_TRACE) return status;
-  undo_trap(program, thread, /*was_pending=*/false);
-  return std::nullopt;
 }
 
 }  // namespace plumbline::supervisor

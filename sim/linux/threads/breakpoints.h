@@ -38,18 +38,16 @@ class Breakpoints {
   // -- `thread` is a stopped thread of this address space.
   void arm(const Tracee& thread, Word address, Site site);
   void remove(const Tracee& thread, Word address);
-  // It has no breakpoint until the next call of arm_resting(), which returns their number.
+  // It has no breakpoint until the next call of arm_resting(). So a
+  // thread can go on from there without a single step, which would cost more than its stop.
   void rest(const Tracee& thread, Word address);
-  std::int64_t arm_resting(const Tracee& thread);
+  void arm_resting(const Tracee& thread);
 
   // If the thread has stopped at a breakpoint with this status of waitpid, it then stands before
   // that instruction, and the result is its address.
   std::optional<Word> take_hit(Program& program, Thread& thread, int status);
   // Null if the site is not in a sample.
   Site* find(Word address);
-  // Makes the thread's next instruction, if that has a breakpoint. Returns the status of waitpid
-  // if the thread has stopped for a reason of its own.
-  std::optional<int> step_over(Program& program, Thread& thread);
 
   // What the last wave has seen of the process; see site_sample.h.
   std::optional<std::uint64_t> wave;

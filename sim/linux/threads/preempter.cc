@@ -35,21 +35,26 @@ std::optional<int> Preempter::run(Program& program, Thread& thread, int signal) 
   const bool is_after_call = std::exchange(thread.is_after_call, false);
   const bool is_decided = std::exchange(thread.decided_site, 0) == thread.registers().rip;
   if (plan_.is_on()) plan_.advance(program.scheduler.now(), is_after_call);
-  const bool is_on = plan_.is_on() && program.scheduler.has_rival();
+  const bool has_rival = program.scheduler.has_rival();
+  const bool is_on = plan_.is_on() && has_rival;
   if (is_on) prepare(program, thread);
   const bool may_stop = is_on && signal == 0 && can_walk(thread);
   if (may_stop && is_after_call && visit_call(program, thread)) return std::nullopt;
   Breakpoints& breakpoints = *thread.breakpoints;
-  std::optional<int> stop;
-  if (is_decided && signal == 0) stop = breakpoints.step_over(program, thread);
-  if (!stop) {
-    stop = may_stop && breakpoints.has_generated_code ? walk_or_run(program, thread, is_after_call)
-                                                      : run_to_next_stop(program, thread, signal);
-  }
+  if (has_rival) breakpoints.arm_resting(thread);
+  if (is_decided) breakpoints.rest(thread, thread.registers().rip);
+  std::optional<int> stop = may_stop && breakpoints.has_generated_code
+                                ? walk_or_run(program, thread, is_after_call)
+                                : run_to_next_stop(program, thread, signal);
   while (const auto site = stop ? breakpoints.take_hit(program, thread, *stop) : std::nullopt) {
-    if (visit_breakpoint(program, thread, *site)) return std::nullopt;
-    stop = breakpoints.step_over(program, thread);
-    if (!stop) stop = run_to_next_stop(program, thread, 0);
+    if (has_rival && visit_breakpoint(program, thread, *site)) {
+      thread.decided_site = *site;
+      return std::nullopt;
+    }
+    if (has_rival) breakpoints.arm_resting(thread);
+    if (plan_.is_on()) plan_.charge(1);
+    breakpoints.rest(thread, *site);
+    stop = run_to_next_stop(program, thread, 0);
   }
   return stop;
 }
@@ -64,7 +69,6 @@ void Preempter::prepare(Program& program, Thread& thread) {
                                                      : std::nullopt);
   }
   arm_sample(program, thread, plan_);
-  if (plan_.steps_left() > 0) plan_.charge(thread.breakpoints->arm_resting(thread) / 4);
 }
 
 bool Preempter::visit_call(Program& program, Thread& thread) {
@@ -81,20 +85,18 @@ bool Preempter::visit_call(Program& program, Thread& thread) {
 
 bool Preempter::visit_breakpoint(Program& program, Thread& thread, Word address) {
   Breakpoints& breakpoints = *thread.breakpoints;
-  Breakpoints::Site* const site = breakpoints.find(address);
-  if (site == nullptr || !plan_.is_on()) return breakpoints.remove(thread, address), false;
-  if (!program.scheduler.has_rival()) {
-    plan_.charge(1);
-    return breakpoints.rest(thread, address), false;
+  Breakpoints::Site& site = *breakpoints.find(address);
+  if (site.kind == symbols::Site::Kind::kSpin) {
+    program.scheduler.count_empty_poll();
+    return true;
   }
-  plan_.charge(SitePlan::kStepsOfVisit);
-  const std::optional<SitePlan::Switch> change = plan_.visit(site->wave, address, site->visits++);
-  if (!plan_.keeps(site->wave, site->kind, address, site->visits, std::ssize(program.threads)))
+  const std::optional<SitePlan::Switch> change =
+      plan_.is_on() ? plan_.visit(site.wave, address, site.visits++) : std::nullopt;
+  if (!plan_.is_on() ||
+      !plan_.keeps(site.wave, site.kind, address, site.visits, std::ssize(program.threads)))
     breakpoints.remove(thread, address);
-  if (!change) return false;
-  thread.decided_site = address;
-  preempt(program, thread, *change);
-  return true;
+  if (change) preempt(program, thread, *change);
+  return change.has_value();
 }
 
 bool Preempter::delay_exit(Program& program, Thread& thread) {

@@ -33,7 +33,8 @@ struct Thread;
 //  2. Breakpoints are armed, and walks begin, only at stops that the seed decides. So a thread
 //  stops
 //     at the same instruction in each replay.
-//  3. A breakpoint that stops a thread without a rival stays away until there is one.
+//  3. When a thread goes on from a breakpoint, that one stays away until the next stop at which the
+//     thread has a rival.
 //  4. Each switch is reported once.
 class Preempter {
  public:

@@ -26,6 +26,7 @@
 #include "sim/linux/supervisor/inputs.h"
 #include "sim/linux/supervisor/launch.h"
 #include "sim/linux/supervisor/record_streams.h"
+#include "sim/linux/threads/site_sample.h"
 
 namespace plumbline::supervisor {
 namespace {
@@ -321,6 +322,7 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   child.vdso = thread.vdso;
   child.auxiliary_vector = thread.auxiliary_vector;
   child.is_after_call = thread.is_after_call = true;
+  if ((flags & CLONE_THREAD) != 0 && thread.breakpoints.use_count() == 1) arm_spins(*this, thread);
   const bool shares_memory = is_vfork || (flags & CLONE_VM) != 0;
   child.breakpoints =
       shares_memory ? thread.breakpoints : std::make_shared<Breakpoints>(*thread.breakpoints);

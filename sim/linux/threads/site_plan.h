@@ -23,7 +23,9 @@ class Wave {
 
   std::uint64_t key() const { return key_; }
   Strategy strategy() const;
-  // Whether the site at this address is in the sample. Its module has so many bytes of code.
+  // Of delays: there is hardly more than one site, which holds all its threads for long.
+  bool is_sparse() const { return draw("is sparse", 3) == 0; }
+  // Whether the site at this address is in the sample. Its process has so many bytes of code.
   bool has(symbols::Site::Kind kind, std::uint64_t address, std::uint64_t code_bytes) const;
   // The same for a place to which a system call returns.
   bool has_call(std::uint64_t site) const;
@@ -43,16 +45,12 @@ class Wave {
 // with its system calls. When enough is earned, the next Wave begins. A site keeps the wave that
 // has chosen it until it has had its visits, so a rare site is served whenever it is reached.
 //
-// Holds have a second budget, so that a server keeps up with its load, and a test's own timeouts do
-// not fire: beyond a head start, some thread is held for at most half of the time. With less of
-// that budget, holds get shorter.
+// A server has to keep up with its load, and a test's own timeouts must not fire. So once some
+// thread has been held for more than half of the time, the holds get rarer and rarer.
 //
 // Invariant: a switch that the shrinker has removed costs the same, so no new one takes its place.
 class SitePlan {
  public:
-  static constexpr std::int64_t kStepsOfVisit = 2;
-  static constexpr Nanos kHoldMin = 20'000;
-
   struct Switch {
     std::uint32_t id = 0;
     Nanos hold = 0;  // with 0, the thread gives way
@@ -82,17 +80,18 @@ class SitePlan {
  private:
   static constexpr std::int64_t kParts = 1'000'000;  // of a step
 
-  Nanos hold_budget_max() const;
-  Nanos take_hold(const Wave& wave, std::uint64_t site);
+  // One hold in so many takes place.
+  std::int64_t thinning() const;
+  Nanos take_hold(const Wave& wave, std::uint64_t key);
   std::optional<Switch> unless_spared(std::uint64_t key, Nanos hold) const;
 
   sim::PreemptionOrder order_;
   Wave wave_;
   std::uint64_t waves_ = 0;
   Nanos now_ = 0;
-  Nanos age_of_wave_ = 0;  // in the time that earns
+  Nanos until_next_wave_ = 0;  // in the time that earns
   std::int64_t budget_ = 0;
-  Nanos hold_budget_ = 0;
+  Nanos debt_ = 0;  // by how much the holds have exceeded half of the time
   Nanos held_until_ = 0;
 };
 

@@ -19,7 +19,7 @@ namespace plumbline::supervisor {
 namespace {
 
 // What costs as much as a step.
-constexpr std::int64_t kDecodedBytesOfStep = 1'024;
+constexpr std::int64_t kDecodedBytesOfStep = 4'096;
 constexpr std::int64_t kArmedSitesOfStep = 4;
 constexpr std::int64_t kStepsOfMappings = 8;
 // Neighbours share their pages, each of which the kernel has to copy.
@@ -29,10 +29,28 @@ std::string_view name_of_module(std::string_view path) { return path.substr(path
 
 // A mapping of the program's own code, with the bytes of its file.
 struct Module {
+  // Without the device, because each boot of a host mounts its files anew.
+  using Version = std::tuple<ino_t, off_t, time_t, long>;
+
+  const symbols::Sites& sites() const {
+    static std::map<Version, symbols::Sites> known;
+    return known.try_emplace(version, file).first->second;
+  }
+  // Nothing if the site lies in another mapping of the file.
+  std::optional<Word> address_of(const symbols::Site& site) const {
+    const Word within = site.offset - code->offset;
+    return within < code->end - code->start ? std::optional(code->start + within) : std::nullopt;
+  }
+  Word word_of(const symbols::Site& site) const {
+    Word word = 0;
+    file.copy(reinterpret_cast<char*>(&word), sizeof word, site.offset / sizeof word * sizeof word);
+    return word;
+  }
+
   const Mapping* code;
   std::shared_ptr<const char> memory;
   std::string_view file;
-  const symbols::Sites* sites;
+  Version version;
 };
 
 std::optional<Module> open_module(const Mapping& code) {
@@ -47,45 +65,42 @@ std::optional<Module> open_module(const Mapping& code) {
   void* const memory = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_PRIVATE, opened.get(), 0);
   if (memory == MAP_FAILED) return std::nullopt;
   const std::string_view bytes(static_cast<const char*>(memory), size);
-  // Without the device, because each boot of a host mounts its files anew.
-  static std::map<std::tuple<ino_t, off_t, time_t, long>, symbols::Sites> known;
-  const auto entry = known.try_emplace(
-      {file.st_ino, file.st_size, file.st_ctim.tv_sec, file.st_ctim.tv_nsec}, bytes);
   return Module{&code,
                 {bytes.data(), [memory, size](const char*) { ::munmap(memory, size); }},
                 bytes,
-                &entry.first->second};
+                {file.st_ino, file.st_size, file.st_ctim.tv_sec, file.st_ctim.tv_nsec}};
 }
 
+struct Sample {
+  Wave wave;
+  std::uint64_t code_bytes = 0;  // of all modules
+};
+
 // Returns its cost, in decoded bytes.
-std::int64_t arm_function(Thread& thread, const Wave& wave, const Module& module,
+std::int64_t arm_function(Thread& thread, const Sample& sample, const Module& module,
                           const symbols::Sites::Function& function) {
   auto cost = static_cast<std::int64_t>(function.size);
-  thread.breakpoints->is_of_go |= function.is_of_go;
-  for (const auto [offset, kind] : module.sites->find(module.file, function)) {
-    const Word address = module.code->start + offset - module.code->offset;
-    if (address < module.code->start || address >= module.code->end ||
-        !wave.has(kind, address, module.sites->code_bytes()))
-      continue;
-    Word word = 0;
-    module.file.copy(reinterpret_cast<char*>(&word), sizeof word, offset - offset % sizeof word);
-    thread.breakpoints->arm(thread, address, {word, kind, wave});
+  for (const symbols::Site& site : module.sites().find(module.file, function)) {
+    const std::optional<Word> address = module.address_of(site);
+    if (!address || !sample.wave.has(site.kind, *address, sample.code_bytes)) continue;
+    thread.breakpoints->arm(thread, *address, {module.word_of(site), site.kind, sample.wave});
     cost += kDecodedBytesOfStep / kArmedSitesOfStep;
   }
   return cost;
 }
 
 // Returns the steps that it has spent.
-std::int64_t arm_module(Thread& thread, const Wave& wave, const Module& module,
+std::int64_t arm_module(Thread& thread, const Sample& sample, const Module& module,
                         std::int64_t steps) {
   constexpr std::uint64_t kPrime = 2'147'483'647;  // so that each row comes once
-  const auto functions = module.sites->functions();
+  const auto functions = module.sites().functions();
   const std::size_t rows = (functions.size() + kFunctionsInRow - 1) / kFunctionsInRow;
   std::int64_t cost = 0;
   for (std::size_t i = 0; i < rows && cost < steps * kDecodedBytesOfStep; ++i) {
-    const std::size_t first = (wave.draw("first row", rows) + i * kPrime) % rows * kFunctionsInRow;
+    const std::size_t first =
+        (sample.wave.draw("first row", rows) + i * kPrime) % rows * kFunctionsInRow;
     for (std::size_t at = first; at < std::min(first + kFunctionsInRow, functions.size()); ++at)
-      cost += arm_function(thread, wave, module, functions[at]);
+      cost += arm_function(thread, sample, module, functions[at]);
   }
   return cost / kDecodedBytesOfStep;
 }
@@ -115,12 +130,28 @@ void arm_sample(Program& program, Thread& thread, SitePlan& plan) {
       if (std::optional<Module> one = open_module(code)) modules.push_back(std::move(*one));
     }
     // What a small module leaves of its share goes to the larger ones.
-    std::ranges::stable_sort(modules, {}, [](const auto& one) { return one.sites->code_bytes(); });
+    std::ranges::stable_sort(modules, {}, [](const auto& one) { return one.sites().code_bytes(); });
+    Sample sample{plan.wave()};
+    for (const Module& module : modules) sample.code_bytes += module.sites().code_bytes();
     std::int64_t steps = plan.steps_left() / 3;
     for (std::int64_t left = std::ssize(modules); const Module& module : modules) {
-      const std::int64_t spent = arm_module(thread, plan.wave(), module, steps / left--);
+      const std::int64_t spent = arm_module(thread, sample, module, steps / left--);
       steps -= spent;
       plan.charge(spent);
+    }
+  });
+}
+
+void arm_spins(Program& program, Thread& thread) {
+  const std::vector<Mapping> mappings = read_mappings(thread.tid());
+  const auto code = std::ranges::find_if(mappings, [](auto& one) { return one.has_right('x'); });
+  const std::optional<Module> module = code != mappings.end() ? open_module(*code) : std::nullopt;
+  if (!module || !symbols::is_program_in_go(module->file)) return;
+  thread.breakpoints->is_of_go = true;
+  program.children.do_aside([&] {
+    for (const symbols::Site& site : module->sites().spins()) {
+      if (const std::optional<Word> address = module->address_of(site))
+        thread.breakpoints->arm(thread, *address, {module->word_of(site), site.kind});
     }
   });
 }

@@ -14,6 +14,10 @@ namespace plumbline::supervisor {
 // share, and the wave draws some of its functions.
 void arm_sample(Program& program, Thread& thread, SitePlan& plan);
 
+// Arms the sites of the kind kSpin, which need no fault. Call it when a process gets its second
+// thread.
+void arm_spins(Program& program, Thread& thread);
+
 // "server+0x11a9", as addr2line takes it, or only the address of generated code.
 std::string name_place(const Thread& thread);
 

@@ -169,18 +169,36 @@ class Sites::Reader {
         start_of_go_code(sections_[".go.module"].bytes).value_or(sections_[".text"].header.sh_addr);
     for (const GoFunction& one : functions_in_go_table(sections_[".gopclntab"].bytes, text)) {
       if (is_sync_function(one.name)) sites_.sync_targets_.insert(one.address);
+      if (one.name == "runtime.freeSomeWbufs") add_spin({.address = one.address, .size = one.size});
       if (has_sites_in_go(one.name))
         add({.address = one.address, .size = one.size, .is_of_go = true});
     }
   }
 
-  void add(Function function) {
-    for (const Section& section : code_) {
+  // Sets its offset.
+  bool locate(Function& function) const {
+    return std::ranges::any_of(code_, [&](const Section& section) {
       const std::uint64_t within = function.address - section.header.sh_addr;
-      if (within >= section.bytes.size() || function.size > section.bytes.size() - within) continue;
       function.offset = section.header.sh_offset + within;
-      sites_.code_bytes_ += function.size;
-      return sites_.functions_.push_back(function);
+      return within < section.bytes.size() && function.size <= section.bytes.size() - within;
+    });
+  }
+
+  void add(Function function) {
+    if (!locate(function)) return;
+    sites_.code_bytes_ += function.size;
+    sites_.functions_.push_back(function);
+  }
+
+  // The sweeper of the heap calls it in each round. It begins with the check of its stack.
+  void add_spin(Function function) {
+    if (!locate(function)) return;
+    const std::string_view code = file_.substr(function.offset, function.size);
+    for (std::size_t at = 0; sites_.spins_.size() < 2;) {
+      const std::optional<Instruction> next = decode_instruction(code.substr(at));
+      if (!next) return;
+      if (next->size > 1) sites_.spins_.push_back({function.offset + at, Site::Kind::kSpin});
+      at += next->size;
     }
   }
 
@@ -196,6 +214,11 @@ bool is_runtime_module(std::string_view name) {
   return starts_with_any(name, {"ld-", "libc.", "libc-", "libm.", "libdl.", "librt.", "libpthread",
                                 "libgcc_s.", "libstdc++.", "libc++", "libstd-", "libasan.",
                                 "libtsan.", "libubsan.", "libjemalloc.", "libtcmalloc", "libjvm."});
+}
+
+// The note with its build id is in the first pages.
+bool is_program_in_go(std::string_view file) {
+  return file.substr(0, 32 << 10).contains(std::string_view("\4\0\0\0Go\0\0", 8));
 }
 
 Sites::Sites(std::string_view file) { Reader(file, *this).read(); }

@@ -13,6 +13,7 @@ struct Site {
   enum class Kind : std::uint8_t {
     kSync,    // an atomic one, or a call for a lock, a channel or a condition variable
     kMemory,  // it uses other memory than the stack, or calls a function of another module
+    kSpin,    // the runtime of Go loops there without a system call, and waits for another thread
   };
   std::uint64_t offset = 0;  // in the file
   Kind kind = Kind::kSync;
@@ -20,6 +21,9 @@ struct Site {
 
 // Whether a file with this name is a library of a language, whose locks are taken to be right.
 bool is_runtime_module(std::string_view name);
+
+// Without reading its tables.
+bool is_program_in_go(std::string_view file);
 
 // The functions of an ELF file, and the sites in them.
 //
@@ -45,6 +49,8 @@ class Sites {
   // In the order of the file's tables. Most of the standard library of Go is left out.
   std::span<const Function> functions() const { return functions_; }
   std::uint64_t code_bytes() const { return code_bytes_; }
+  // Two in each such loop, since a thread runs on from one breakpoint only to another.
+  std::span<const Site> spins() const { return spins_; }
   // REQUIRES: `file` has the bytes that the constructor has got.
   std::vector<Site> find(std::string_view file, const Function& function) const;
 
@@ -53,6 +59,7 @@ class Sites {
 
   std::vector<Function> functions_;
   std::uint64_t code_bytes_ = 0;
+  std::vector<Site> spins_;
   // The addresses of functions, of their stubs, and of the words that point to them.
   std::set<std::uint64_t> sync_targets_;
   std::set<std::uint64_t> foreign_targets_;

@@ -22,8 +22,9 @@ struct Switched {
   Nanos ended = 0;
 };
 
-// One thread passes 50 sites, a microsecond apart, and then makes a call that takes `pause`.
-Switched run_rounds(const sim::PreemptionOrder& order, int rounds, Nanos pause) {
+// One thread passes 50 sites, and then makes a call that takes `pause`. A hold
+// may take no time, so that two runs have the same clock.
+Switched run_rounds(const sim::PreemptionOrder& order, int rounds, Nanos pause, bool holds = true) {
   SitePlan plan;
   plan.follow(order, 0);
   Switched all;
@@ -36,13 +37,13 @@ Switched run_rounds(const sim::PreemptionOrder& order, int rounds, Nanos pause) 
     for (std::uint64_t site = 0; site < visits.size(); ++site) {
       if (!wave.has(kSync, site, 1'000) || !plan.keeps(wave, kSync, site, visits[site], 1))
         continue;
-      plan.charge(SitePlan::kStepsOfVisit);
+      plan.charge(1);
       ++all.visits;
       const std::optional<SitePlan::Switch> change = plan.visit(wave, site, visits[site]++);
       if (!change) continue;
       all.ids.push_back(change->id);
       all.held += change->hold;
-      plan.advance(all.ended += change->hold, /*has_made_call=*/false);
+      if (holds) plan.advance(all.ended += change->hold, /*has_made_call=*/false);
     }
   }
   return all;
@@ -52,9 +53,9 @@ TEST(SitePlan, AServerMixesTheStrategiesWithinItsBudgets) {
   const Switched all = run_rounds({.seed = 1, .steps_per_second = 1'000}, 30'000, kOneMillisecond);
   const std::int64_t earned = all.ended / kOneMillisecond + 2'000;
   EXPECT_EQ(all.strategies.size(), 3U);
-  EXPECT_LE(all.visits * SitePlan::kStepsOfVisit, earned);
-  EXPECT_GE(all.visits * SitePlan::kStepsOfVisit, earned / 4);
-  EXPECT_LE(all.held, all.ended / 2 + 600 * kOneMillisecond);
+  EXPECT_LE(all.visits, earned);
+  EXPECT_GE(all.visits, earned / 4);
+  EXPECT_LE(all.held, all.ended / 2 + 1'600 * kOneMillisecond);
 }
 
 TEST(SitePlan, ATestEarnsWithItsCallsAndIsHeldBriefly) {
@@ -62,22 +63,22 @@ TEST(SitePlan, ATestEarnsWithItsCallsAndIsHeldBriefly) {
     const sim::PreemptionOrder order{seed, 12'000, {}, /*earns_by_calls=*/true};
     const Switched all = run_rounds(order, 10'000, 0);
     EXPECT_GT(all.strategies.size(), 1U) << seed;
-    EXPECT_LE(all.held, 128 * kOneMillisecond + 2 * SitePlan::kHoldMin * std::ssize(all.ids));
+    EXPECT_LE(all.held, 640 * kOneMillisecond);
   }
 }
 
 TEST(SitePlan, ARemovedSwitchLeavesTheOthers) {
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     sim::PreemptionOrder order{seed, 12'000, {}, /*earns_by_calls=*/true};
-    std::vector<std::uint32_t> ids = run_rounds(order, 500, 0).ids;
+    std::vector<std::uint32_t> ids = run_rounds(order, 500, kOneMillisecond, /*holds=*/false).ids;
     ASSERT_FALSE(ids.empty());
     order.spared = {ids.front()};
     ids.erase(ids.begin());
-    EXPECT_EQ(run_rounds(order, 500, 0).ids, ids) << seed;
+    EXPECT_EQ(run_rounds(order, 500, kOneMillisecond, /*holds=*/false).ids, ids) << seed;
   }
 }
 
-TEST(SitePlan, OnlyLargeModulesHaveSparseDelays) {
+TEST(SitePlan, OnlyLargeProgramsHaveSparseDelays) {
   const auto fewest_of_thousand = [](std::uint64_t code_bytes) {
     int fewest = 1'000;
     for (std::uint64_t key = 0; key < 200; ++key) {
@@ -88,7 +89,7 @@ TEST(SitePlan, OnlyLargeModulesHaveSparseDelays) {
     }
     return fewest;
   };
-  EXPECT_GT(fewest_of_thousand(1'000), 200);
+  EXPECT_GT(fewest_of_thousand(1'000), 40);
   EXPECT_LT(fewest_of_thousand(1'000'000), 20);
 }
 

@@ -253,6 +253,7 @@ checker::Result<RunFiles> load_run_files(const std::string& directory) {
   read_history(directory + "/history.jsonl", run);
   read_trace(directory + "/trace.bin", run);
   read_why(directory + "/why.json", run);
+  run.race = read_race(directory);
   run.is_of_command = text_in(member(json, "scenario"), "system") == "command";
   run.crash_json = file_content(directory + "/crash.json").value_or("");
   run.logs = read_log_lines(directory + "/nodes/lines.tsv");

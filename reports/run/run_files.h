@@ -11,6 +11,7 @@
 #include "checker/verdict/verdict.h"
 #include "reports/campaign/seed_verdict.h"
 #include "reports/run/death.h"
+#include "reports/run/race.h"
 #include "reports/run/trace_reader.h"
 #include "reports/run/why.h"
 
@@ -75,6 +76,7 @@ struct RunFiles {
   std::string check = {};          // The command that judges the history again, if it is known.
   std::string crash_json = {};     // Only a run of `plumbline crash` has that file.
   bool is_of_command = false;      // It has run a plain command, without clients.
+  std::optional<Race> race = {};
 
   // Whether processes ran, and not the simulator. Such a run has no trace.
   bool is_real() const { return trace_hash == "0000000000000000" && trace.records.empty(); }

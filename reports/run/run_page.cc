@@ -304,6 +304,7 @@ std::string run_page(const RunFiles& run, const PageOptions& options) {
   const Diagram diagram = diagram_of(run);
   std::string body = strip(run);
   for (const std::string& note : run.notes) body += banner(note);
+  if (run.race) body += race_section(*run.race);
   body += svg_patterns() + stack_section(run) + standstill_section(run) + crash_section(run);
   const std::string title =
       fmt::format("{} {} {} {}", look_of(run.verdict).word, run.property, run.scenario, run.seed);

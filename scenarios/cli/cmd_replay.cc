@@ -18,6 +18,7 @@
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/replay_comparison.h"
 #include "scenarios/cli/replay_process.h"
+#include "scenarios/cli/shrunk_run.h"
 #include "scenarios/cli/strace_option.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
@@ -59,6 +60,7 @@ struct Replayed {
   std::optional<reports::Death> death = {};
   std::optional<reports::Trace> trace = {};  // of a failure, unless the run has died
   Inspected inspected = {};
+  std::string race = {};
 };
 
 Result<scenarios::RunFile> choose_run(const Program& program, const ReplayArguments& arguments) {
@@ -179,7 +181,7 @@ std::string text_of_verdict(const scenarios::RunFile& file, const Replayed& repl
   for (const scenarios::Violation& other : scenarios::further_failures(result))
     text += "note: the run has another failure: " + other.sentence + "\n";
   if (!result.last_output.empty()) text += "its last output:\n" + result.last_output;
-  text += result.brief_stacks;
+  text += result.brief_stacks + replayed.race;
   if (replayed.trace && result.verdict != scenarios::RunVerdict::kPass &&
       !file.scenario.has_crash_points())
     text += reports::lost_writes_text(*replayed.trace);
@@ -305,6 +307,7 @@ Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
   const Result<Inspected> inspected = arguments.inspection.inspect(run);
   if (!inspected) return refuse_replay(inspected.error());
   Replayed replayed{.result = run.judge(), .inspected = *inspected};
+  replayed.race = saved_race_text(arguments.run, hex16(replayed.result.trace_hash));
   const scenarios::RunFile& file = recording.file;
   const sim::TraceRecorder& trace = run.simulation().trace();
   if (!arguments.out.empty()) {

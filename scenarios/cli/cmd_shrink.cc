@@ -113,6 +113,8 @@ void print_end(const ShrinkArguments& arguments, const scenarios::Scenario& give
   if (page.empty()) return;
   if (const std::string places = preemptions_in(fs::path(page).parent_path()); !places.empty())
     print_text("it preempts %s\n", reports::plain(places).c_str());
+  if (const auto race = reports::read_race(fs::path(page).parent_path()))
+    print_text("%s", reports::race_text(*race, "the shrunk run").c_str());
   print_text("report: %s\n", page.c_str());
 }
 

@@ -2,15 +2,18 @@
 
 #include <cstdio>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "reports/text.h"
 #include "scenarios/campaign/processors.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/shrunk_run.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/explain/causes.h"
+#include "scenarios/explain/race.h"
 
 namespace plumbline::cli {
 namespace {
@@ -59,6 +62,8 @@ class ChainWriter {
   // After an error, the last write() reports it.
   void tell_first(const reports::Why& why) {
     has_run_ = true;
+    race_ = scenarios::find_race(program_.systems, file_, /*is_shrunk=*/false, interrupted);
+    if (race_) race_->trace_hash = why.trace_hash;  // the file may be of another build
     print(why);
     const Result<std::string> page = write(why);
     if (is_json_) return;
@@ -70,10 +75,17 @@ class ChainWriter {
 
   void print(const reports::Why& why) {
     if (is_json_) return;
-    const std::string text = reports::story_text(why);
+    const bool is_first = printed_.empty();
+    const std::string text = reports::story_text(with_race(why));
     print_text("%s", std::exchange(printed_, text) == text ? "The chain stays the same.\n\n"
                                                            : text.c_str());
+    if (race_ && is_first) print_text("%s\n", reports::race_text(*race_).c_str());
     std::fflush(stdout);
+  }
+
+  reports::Why with_race(reports::Why why) const {
+    if (race_) reports::blame_race(*race_, why);
+    return why;
   }
 
   // Returns the path of the page.
@@ -85,8 +97,9 @@ class ChainWriter {
       if (const Status written = replay_into(program_, file_, folder_); !written)
         return written.error();
     }
-    if (const Status written = replace_file(folder_ / "why.json", reports::why_json(why)); !written)
-      return written.error();
+    Status written = replace_file(folder_ / "why.json", reports::why_json(with_race(why)));
+    if (written && race_) written = save_race(race_, folder_);
+    if (!written) return written.error();
     return write_run_page(folder_);
   }
 
@@ -97,6 +110,7 @@ class ChainWriter {
   const bool is_json_;
   bool has_run_;
   std::string printed_;
+  std::optional<reports::Race> race_;
 };
 
 Exit run_why(const Program& program, const WhyArguments& arguments) {
@@ -135,7 +149,7 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
                      "this run does not fail with this build, so there is nothing to explain");
   }
   if (is_json) {
-    print_json_text(reports::why_json(*why));
+    print_json_text(reports::why_json(writer.with_race(*why)));
   } else if (options.futures > 0) {
     print_text("%s", reports::why_text(*why).c_str());
   } else {

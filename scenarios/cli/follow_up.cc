@@ -118,7 +118,11 @@ void tell_story(const FollowUp& campaign, const Task& task, std::uint64_t second
           {.jobs = campaign.jobs, .seconds_max = seconds, .interrupted = interrupted})
           .shrink([](std::uint64_t, const scenarios::ShrinkSize&) {});
   if (!end.failed_at_all || interrupted()) return;
-  if (end.seconds >= seconds && end.after.decisions() == end.before.decisions()) {
+  const bool has_same_faults =
+      std::ranges::equal(end.smallest.scenario.faults, task.run.scenario.faults, {},
+                         &scenarios::Fault::duration, &scenarios::Fault::duration);
+  if (end.seconds >= seconds && end.after.decisions() == end.before.decisions() &&
+      has_same_faults) {
     return print_note("its runs are too slow to explain it in that time; run: %s shrink %s\n",
                       systems.program().c_str(),
                       reports::plain(reports::shell_word(task.folder.string())).c_str());
@@ -142,8 +146,7 @@ void tell_story(const FollowUp& campaign, const Task& task, std::uint64_t second
                          .property = outcome.property,
                          .trace_hash = outcome.trace_hash,
                          .story = chain->story};
-  if (!replace_file(folder / "why.json", reports::why_json(why))) return;
-  const std::string page = record_shrunk_run(campaign.program, shrunk, folder);
+  const std::string page = record_shrunk_run(campaign.program, shrunk, folder, why);
   if (!page.empty()) print_note("explained: %s\n", reports::plain(page).c_str());
 }
 
@@ -202,6 +205,8 @@ void FollowUp::add_results(reports::SuiteSummary& summary) const {
     if (is_explained(folder)) {
       cluster.explained_run = cluster.first().run + "/shrunk";
       cluster.preemptions = preemptions_in(folder / "shrunk");
+      if (const auto race = reports::read_race(folder / "shrunk"))
+        cluster.stacks += reports::race_text(*race, "the shrunk run");
     }
     Result<RunFile> run = scenarios::load_run(folder / "run.json");
     if (!run || run->is_edited) continue;

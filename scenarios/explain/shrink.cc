@@ -201,7 +201,9 @@ bool Shrinker::adopt_one_by_one(const std::vector<RunFile>& candidates, const Ti
 bool Shrinker::end_preemptions_early(const Tick& tick) {
   const auto found = std::ranges::find(run_.scenario.faults, FaultKind::kPreempt, &Fault::kind);
   if (found == run_.scenario.faults.end()) return false;
-  const auto count_in = [id = found->id](const RunOutcome& outcome) {
+  constexpr int kLastPreemptionsMax = 64;
+  const std::uint32_t id = found->id;
+  const auto count_in = [id](const RunOutcome& outcome) {
     return outcome.meetings.contains(id) ? outcome.meetings.at(id).picks.size() : 0;
   };
   const auto index = found - run_.scenario.faults.begin();
@@ -219,6 +221,12 @@ bool Shrinker::end_preemptions_early(const Tick& tick) {
       low_us = middle_us;
       too_few = std::max(too_few, count_in(try_all({candidate}).front().outcome));
     }
+  }
+  // The fault ends only between two steps, and the last step may have several preemptions. Without
+  // one of them, a thread may get another one a few instructions later.
+  for (int round = 0; round < kLastPreemptionsMax && count_in(outcome_) > 0; ++round) {
+    const std::string last = outcome_.meetings.at(id).picks.back();
+    if (!adopt_one_by_one({without({{last}})}, tick)) break;
   }
   return count_in(outcome_) < at_first;
 }
@@ -356,7 +364,8 @@ ShrinkEnd Shrinker::shrink(const Tick& tick) {
   end.before = replay_and_cut(tick);
   end.failed_at_all = outcome_.failed();
   const ShorterEventLimit limit(outcome_.event_limit);
-  for (bool any = end.failed_at_all; any && !out_of_budget();)
+  if (end.failed_at_all && options_.only_ends_preemptions) end_preemptions_early(tick);
+  for (bool any = end.failed_at_all && !options_.only_ends_preemptions; any && !out_of_budget();)
     any = reduce_once(tick) || (must_fail_early() && std::exchange(stops_candidates_, false));
   end.smallest = run_;
   // After an early interrupt, no run has come to its end. The given one then keeps its record.

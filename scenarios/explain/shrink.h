@@ -37,6 +37,7 @@ struct ShrinkOptions {
   std::uint64_t trials_max = 3'000;
   std::uint64_t seconds_max = 300;
   std::function<bool()> interrupted = [] { return false; };  // ends it like the budget
+  bool only_ends_preemptions = false;  // the run then stays the same up to the deciding one
 };
 
 struct ShrinkEnd {

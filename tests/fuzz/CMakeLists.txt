@@ -51,6 +51,8 @@ if(TARGET network_http2)
   plumbline_fuzzer(trace SOURCES trace.cc ${reader} ../../reports/json_fields.cc
     ../../reports/text.cc DEPS checker_history)
   target_link_libraries(fuzz_trace PRIVATE nlohmann_json::nlohmann_json fmt::fmt)
+  plumbline_fuzzer(race SOURCES race.cc ../../reports/run/race.cc)
+  target_link_libraries(fuzz_race PRIVATE plumbline_reports nlohmann_json::nlohmann_json fmt::fmt)
   plumbline_fuzzer(witness SOURCES witness.cc DEPS nodes_replica nodes_witness)
   plumbline_fuzzer(requests SOURCES requests.cc DEPS nodes_etcd nodes_mvcc)
   plumbline_fuzzer(gzip SOURCES gzip.cc DEPS network_http2)

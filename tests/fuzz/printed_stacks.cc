@@ -9,10 +9,15 @@
 
 #include "sim/linux/debug/frames/hangs.h"
 #include "sim/linux/debug/frames/printed.h"
+#include "sim/linux/debug/frames/readable.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace frames = plumbline::frames;
   const std::string_view log(reinterpret_cast<const char*>(data), size);
+  for (const char* const scheme : {"_RN", "$LT$"}) {
+    if (frames::for_reader({scheme + std::string(log)}).function.size() > 3 * size + 4)
+      std::abort();
+  }
   const frames::Stacks stacks = frames::read_printed_stacks(log);
   if (frames::read_final_stack(log).size() > 1) std::abort();
   if (frames::brief_text(stacks).empty() != frames::full_text(stacks).empty()) std::abort();

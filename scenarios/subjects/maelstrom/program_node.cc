@@ -83,7 +83,8 @@ Json ProgramNode::step_members(bool has_message) {
   }
   if (!seeded_future_ && is_timed(*cluster_.scenario().program)) members["timed"] = true;
   if (!seeded_future_ && is_straced()) members["strace"] = true;
-  if (CoreOrder order = cluster_.core_order(); !seeded_future_ && order.includes(name())) {
+  if (CoreOrder order = cluster_.core_order();
+      !seeded_future_ && (order.includes(name()) || !order.race_file.empty())) {
     order.node = name();
     members["cores"] = supervisor::encode_core_order(order);
     child_.take_cores();

@@ -5,15 +5,12 @@
 #include <sys/wait.h>
 
 #include <algorithm>
-#include <csignal>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <optional>
 #include <utility>
 
-#include "sim/linux/debug/frames/printed.h"
-#include "sim/linux/supervisor/calls.h"
+#include "sim/linux/debug/runtimes.h"
 #include "sim/linux/supervisor/host.h"
 #include "sim/linux/threads/program.h"
 
@@ -22,12 +19,6 @@ namespace {
 
 constexpr std::size_t kExecutablesKept = 16;
 constexpr std::size_t kThreadsShownMax = 2'000;
-constexpr Nanos kDumpTakesAtMost = 500'000'000;
-
-std::filesystem::path executable_of(const Thread& thread) {
-  std::error_code ignored;
-  return std::filesystem::read_symlink(fmt::format("/proc/{}/exe", thread.tid()), ignored);
-}
 
 // To read the debug information of a server takes long, so all its starts share it.
 symbols::Symbols& symbols_for(const Program& program, const Thread& thread) {
@@ -53,12 +44,6 @@ const Thread* owner_of_mutex(const Program& program, const Thread& thread, Word 
   } catch (const BadAddress&) {
     return nullptr;
   }
-}
-
-const Thread* holder_for(const Program& program, const Thread& waiter) {
-  const std::optional<Event> event = program.scheduler.wait_of(waiter.id);
-  return event && event->kind == Event::kFutex ? owner_of_mutex(program, waiter, event->address)
-                                               : nullptr;
 }
 
 // Other threads only queue for a mutex of the cycle, and differ from seed to seed.
@@ -121,46 +106,6 @@ void stop_if_running(Thread& thread) {
   thread.load_registers();
 }
 
-// The note with its build id is in the first pages.
-bool is_of_go(const Thread& thread) {
-  std::string head(32 << 10, '\0');
-  std::ifstream(fmt::format("/proc/{}/exe", thread.tid())).read(head.data(), std::ssize(head));
-  return head.find(std::string("\4\0\0\0Go\0\0", 8)) != std::string::npos;
-}
-
-// On which the runtime prints all its stacks, or 0. Many servers in Go take SIGQUIT for themselves.
-// Python has a handler only with its module faulthandler.
-int signal_for_dump(const Thread& first) {
-  const std::string name = executable_of(first).filename();
-  const int signal = name == "java"                                  ? SIGQUIT
-                     : name.starts_with("python") || is_of_go(first) ? SIGABRT
-                                                                     : 0;
-  return signal != 0 && first.has_handler(signal) ? signal : 0;
-}
-
-// The program runs without the simulator, so its messages and its calls of the disk get no answer.
-frames::Stacks dump_of(Program& program, ThreadId process, int signal) {
-  program.dump.emplace();
-  program.preempter.follow({}, program.scheduler);  // its holds would cut the dump short
-  const Nanos end = program.scheduler.now() + kDumpTakesAtMost;
-  try {
-    signal_process(program, process, signal);
-    for (std::optional<Nanos> next = program.scheduler.now();
-         next && *next < end && program.threads.contains(process); next = program.next_deadline()) {
-      const Nanos now = std::max(*next, program.scheduler.now() + 1);
-      program.set_clocks(now, now + program.wall_offset);
-      program.run_threads();
-    }
-  } catch (const Stopped& stopped) {
-    if (stopped.kind != "exit" && !is_deadlocked(program)) throw;
-  }
-  frames::Stacks stacks = frames::read_printed_stacks(*program.dump);
-  for (frames::Stack& stack : stacks) {
-    if (!std::exchange(stack.cause, {}).empty()) stack.state.clear();  // the signal was ours
-  }
-  return stacks;
-}
-
 }  // namespace
 
 std::vector<symbols::Resumption> unwind(Program& program, const Thread& thread,
@@ -191,6 +136,31 @@ symbols::Place place_of(Program& program, const Thread& thread) {
   return place;
 }
 
+symbols::Place place_of(Program& program, const Thread& thread, Word address) {
+  symbols::Place place;
+  program.children.do_aside(
+      [&] { place = symbols_for(program, thread).place_of(thread.tid(), address); });
+  return place;
+}
+
+Word address_of_symbol(Program& program, const Thread& thread, std::string_view beginning) {
+  Word address = 0;
+  program.children.do_aside(
+      [&] { address = symbols_for(program, thread).address_of(thread.tid(), beginning); });
+  return address;
+}
+
+std::filesystem::path executable_of(const Thread& thread) {
+  std::error_code ignored;
+  return std::filesystem::read_symlink(fmt::format("/proc/{}/exe", thread.tid()), ignored);
+}
+
+const Thread* holder_for(const Program& program, const Thread& waiter) {
+  const std::optional<Event> event = program.scheduler.wait_of(waiter.id);
+  return event && event->kind == Event::kFutex ? owner_of_mutex(program, waiter, event->address)
+                                               : nullptr;
+}
+
 std::string title_of(const Thread& thread) {
   return fmt::format("thread \"{}\" ({})", name_of_thread(thread.tid()), thread.id);
 }
@@ -212,21 +182,9 @@ bool is_deadlocked(const Program& program) {
   });
 }
 
-frames::Stacks stacks_of_program(Program& program) {
+frames::Stacks stacks_of_program(Program& program, bool has_hung) {
   const frames::Stacks of_threads = stacks_of_threads(program);
-  std::map<ThreadId, int> signals;
-  for (const auto& [id, thread] : program.threads) {
-    if (const int signal = id == thread.process ? signal_for_dump(thread) : 0) signals[id] = signal;
-  }
-  frames::Stacks stacks;
-  try {
-    for (const auto& [process, signal] : signals) {
-      if (!program.threads.contains(process)) continue;
-      const frames::Stacks printed = dump_of(program, process, signal);
-      stacks.insert(stacks.end(), printed.begin(), printed.end());
-    }
-  } catch (const Stopped&) {  // NOLINT(bugprone-empty-catch): the threads' stacks remain
-  }
+  frames::Stacks stacks = printed_stacks(program, has_hung && !is_deadlocked(program));
   stacks.insert(stacks.end(), of_threads.begin(), of_threads.end());
   return stacks;
 }

@@ -18,6 +18,7 @@ struct CoreOrder {
   bool includes_hangs = false;
   std::uint64_t bytes_max = 0;  // of each core with its copies; with 0, it is only reported
   inputs::FolderView view = {};
+  std::string race_file = {};  // see race_notes.h; it needs none of the above
 
   bool includes(std::string_view name) const {
     return !folder.empty() && (node.empty() || node == name);

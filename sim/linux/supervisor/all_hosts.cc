@@ -57,11 +57,11 @@ Nanos first_reading_from(Nanos time, const process_note::RunOn& clock) {
   return clock.anchor_ns + static_cast<Nanos>(elapsed * rate / kMillion);
 }
 
-// The run has ended, so the runtimes of a deadlock may now print their stacks.
+// The run has ended, so the runtimes of a hang may now print their stacks.
 void add_printed_stacks(Host& host, Note& note) {
   auto stopped = ToSimulator::decode_as<Stopped>(note);
-  if (stopped.kind != "hang" || !is_deadlocked(host.program)) return;
-  stopped.stacks = stacks_of_program(host.program);
+  if (stopped.kind != "hang") return;
+  stopped.stacks = stacks_of_program(host.program, /*has_hung=*/true);
   host.notes.clear();
   note = ToSimulator::encode(stopped);
 }
@@ -88,6 +88,7 @@ AllHosts::Incarnation::Incarnation(const Open& open, const BeginStep& step, std:
 AllHosts::AllHosts(Open open)
     : open_(std::move(open)),
       cores_(open_.cores),
+      race_(open_.cores.race_file),
       children_(kHangAfter, kStepsOnOneCore),
       shared_(mount_for_all(open_)) {}
 
@@ -233,6 +234,7 @@ void AllHosts::start(const BeginStep& step, const process_note::Start& start) {
                               step.node);  // only now, because the host may have another root
   one.program.cores = &cores_;
   if (start.stops_at_bursts) one.program.calls_until_burst = 0;
+  one.program.race = &race_;
   one.host.cpu_times = &cpu_times_;
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/linux/debug/core_dumper.h"
+#include "sim/linux/debug/race_observer.h"
 #include "sim/linux/machine/namespaces.h"
 #include "sim/linux/park/world.h"
 #include "sim/linux/supervisor/host.h"
@@ -69,6 +70,7 @@ class AllHosts {
 
   const process_note::Open open_;
   CoreDumper cores_;
+  RaceObserver race_;
   Children children_;
   const Namespaces machine_;
   Namespaces shared_;

@@ -10,6 +10,7 @@
 #include "sim/linux/protocol/process_notes.h"
 #ifdef PLUMBLINE_TRACING
 #include "sim/linux/debug/core_dumper.h"
+#include "sim/linux/debug/race_observer.h"
 #include "sim/linux/debug/stacks.h"
 #include "sim/linux/supervisor/host.h"
 #include "sim/linux/threads/program.h"
@@ -27,8 +28,10 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
 #ifdef PLUMBLINE_TRACING
     Children children(hang_after);
     CoreDumper cores(step->cores);
+    RaceObserver race(step->cores.race_file);
     Program program(command, *step, children);
     program.cores = &cores;
+    program.race = &race;
     const auto take_calls = [&](bool has_stopped) {
       return program.strace ? program.strace->take_lines(has_stopped) : "";
     };
@@ -42,11 +45,14 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
           program.run(*step);
         }
         write_all(STDOUT_FILENO, core_lines(cores.take_written()));
-      } catch (const Stopped& stopped) {
+      } catch (Stopped& stopped) {
         cores.dump_hang(program, stopped);
         write_all(STDOUT_FILENO, core_lines(cores.take_written()));
-        write_all(STDOUT_FILENO, stopped_line(stopped, program.new_inputs, take_calls(true),
-                                              program.preempter.take_preemptions()));
+        const std::vector<std::string> inputs = program.new_inputs;
+        const std::string calls = take_calls(true);
+        if (stopped.kind == "hang") stopped.stacks = stacks_of_program(program, /*has_hung=*/true);
+        write_all(STDOUT_FILENO,
+                  stopped_line(stopped, inputs, calls, program.preempter.take_preemptions()));
         return 1;
       }
       write_all(STDOUT_FILENO,

@@ -106,6 +106,7 @@ void Tracee::start(int request, int signal) {
   if (std::exchange(has_changed_registers_, false)) ::ptrace(PTRACE_SETREGS, tid_, 0, &registers_);
   children_.move_to_own_core(tid_, core_);
   address_of_text_ = 0;
+  if (observer != nullptr) request = observer->before_run(*this, request);
   ::ptrace(static_cast<decltype(PTRACE_CONT)>(request), tid_, 0, long{signal});
 }
 
@@ -117,9 +118,18 @@ int Tracee::note_stop(int status) {
   return status;
 }
 
+// Returns nothing if the thread still runs at the end of the patience.
+std::optional<int> Tracee::await_stop(int request, const std::optional<Patience>& limit) {
+  for (;; start(request, 0)) {
+    const std::optional<int> status = children_.wait(tid_, limit);
+    if (status) note_stop(*status);
+    if (!status || observer == nullptr || !observer->hides_stop(*this, *status)) return status;
+  }
+}
+
 int Tracee::resume(int request, int signal) {
   start(request, signal);
-  const int status = note_stop(children_.wait(tid_));
+  const int status = *await_stop(request);
   const bool is_stale = std::exchange(may_have_interrupt_, false) && is_interrupt(status);
   return is_stale ? resume(request, 0) : status;
 }
@@ -138,10 +148,9 @@ int Tracee::run(int signal) {
     if (stops_at_all_calls || !WIFSTOPPED(status) || status >> 16 != 0) return status;
   }
   start(request, signal);
-  const std::optional<int> status = children_.wait(tid_, patience);
+  const std::optional<int> status = await_stop(request, patience);
   const bool may_be_stale = std::exchange(may_have_interrupt_, false);
-  if (!status) return interrupt();
-  note_stop(*status);
+  if (!status) return interrupt(request);
   return may_be_stale && is_interrupt(*status) ? run() : *status;
 }
 
@@ -149,10 +158,10 @@ bool Tracee::is_entering_call() const {
   return stops_at_all_calls && call().number != -1 && static_cast<long>(registers_.rax) == -ENOSYS;
 }
 
-int Tracee::interrupt() {
+int Tracee::interrupt(int request) {
   const user_regs_struct before = registers_;
   ::ptrace(PTRACE_INTERRUPT, tid_, 0, 0);
-  const int status = note_stop(children_.wait(tid_));
+  const int status = *await_stop(request);
   if (is_interrupt(status)) {
     if (std::memcmp(&before, &registers_, sizeof before) != 0) complete_interrupted_call();
     return status;

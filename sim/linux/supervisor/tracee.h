@@ -61,6 +61,16 @@ class Tracee {
   // thread repeats it when it runs again, or gets EINTR if a signal handler runs first.
   static constexpr long kBlocked = -514;  // the kernel's ERESTARTNOHAND
 
+  // Sees each run of the thread, and may add stops of its own.
+  class Observer {
+   public:
+    virtual ~Observer() = default;
+    // Returns the request of ptrace that takes the place of this one.
+    virtual int before_run(const Tracee& thread, int request) = 0;
+    // If so, the thread goes on.
+    virtual bool hides_stop(const Tracee& thread, int status) = 0;
+  };
+
   Tracee(Children& children, pid_t tid) : children_(children), tid_(tid) {}
 
   pid_t tid() const { return tid_; }
@@ -157,6 +167,7 @@ class Tracee {
   // run() then also stops with SIGTRAP before each system call, ahead of the filter.
   bool stops_at_all_calls = false;
   std::optional<Patience> patience = {};
+  Observer* observer = nullptr;
   // Set when the thread changes the action for SIGCHLD. /proc does not show SA_NOCLDWAIT.
   std::optional<Family::ChildAction> new_child_action = {};
   std::optional<SignalAction> new_trap_action = {};  // the same for SIGTRAP
@@ -165,10 +176,11 @@ class Tracee {
   void begin_watched_call();
   long replace_call(const Call& call, bool may_block);
   void start(int request, int signal);
+  std::optional<int> await_stop(int request, const std::optional<Patience>& limit = {});
   int note_stop(int status);
   int resume(int request, int signal);
   bool is_entering_call() const;
-  int interrupt();
+  int interrupt(int request);
   void rewind_call();
   void complete_interrupted_call();
   void resume_within_call(int request);

@@ -6,6 +6,7 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
+#include "sim/linux/debug/race_observer.h"
 #include "sim/linux/debug/stacks.h"
 #include "sim/linux/supervisor/machine_probe.h"
 #include "sim/linux/threads/program.h"
@@ -131,6 +132,7 @@ std::optional<int> Preempter::walk_or_run(Program& program, Thread& thread, bool
 void Preempter::preempt(Program& program, Thread& thread, const SitePlan::Switch& change) {
   preemptions_.push_back({change.id, thread.id, change.hold, name_place(thread),
                           plan_.order().names_places ? place_of(program, thread).function : ""});
+  program.race->note_preemption(program, thread, change.id);
   if (change.hold > 0) {
     program.scheduler.hold(change.hold);
   } else {

@@ -16,6 +16,7 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "sim/linux/debug/core_dumper.h"
+#include "sim/linux/debug/race_observer.h"
 #include "sim/linux/debug/stacks.h"
 #include "sim/linux/inputs/variables.h"
 #include "sim/linux/machine/environment.h"
@@ -203,6 +204,7 @@ void Program::run_threads() {
     running_thread = 0;
   } catch (Stopped& stopped) {
     if (stopped.kind == "hang") stopped.stacks = stacks_of_threads(*this);
+    race->note_stop_of_run(*this);
     throw;
   }
 }
@@ -249,6 +251,7 @@ void Program::run_thread(Thread& thread) {
   watches.remove(thread.id);
   running_command = thread.command;
   running_thread = thread.id;
+  race->begin_turn(*this, thread);
   thread.result_after_stop.reset();
   try {
     if (thread.on_wake) std::exchange(thread.on_wake, {})(scheduler.woken_by(thread.id));

@@ -29,6 +29,7 @@
 namespace plumbline::supervisor {
 
 class CoreDumper;
+class RaceObserver;
 struct Host;
 
 // The real, effective and saved id that a thread on a host believes it has. The kernel knows only
@@ -205,8 +206,9 @@ class Program {
     return streams.copy_of(real_pids.at(thread.process), descriptor);
   }
 
-  Host* host = nullptr;         // null for a Maelstrom node
-  CoreDumper* cores = nullptr;  // set before the first step
+  Host* host = nullptr;          // null for a Maelstrom node
+  CoreDumper* cores = nullptr;   // set before the first step
+  RaceObserver* race = nullptr;  // likewise
   Scheduler scheduler;
   std::optional<Strace> strace;  // set before the first command, or never
   Preempter preempter;

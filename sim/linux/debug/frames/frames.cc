@@ -66,7 +66,10 @@ std::vector<Group> groups_of(const Stacks& stacks) {
 int rank_of(const Group& group) {
   const Stack& stack = *group.first;
   if (!stack.cause.empty()) return 0;
-  if (std::ranges::all_of(stack.frames, &Frame::is_of_runtime)) return 3;
+  // Much of Python's library is the same kind of code as the program, and has its own threads.
+  if (std::ranges::all_of(stack.frames, &Frame::is_of_runtime) &&
+      !stack.thread.starts_with("Python"))
+    return 3;
   return stack.is_suspect ? 1 : 2;
 }
 

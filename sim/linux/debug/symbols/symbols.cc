@@ -110,6 +110,28 @@ Place Symbols::place_of(std::uint64_t address) const {
   return place;
 }
 
+std::uint64_t Symbols::address_of(pid_t thread, std::string_view beginning) {
+  read_modules(thread);
+  std::pair<std::string_view, GElf_Addr> search{beginning, 0};
+  const auto look = [](Dwfl_Module* module, void**, const char*, Dwarf_Addr, void* given) -> int {
+    auto& [wanted, found] = *static_cast<decltype(search)*>(given);
+    for (int i = dwfl_module_getsymtab(module) - 1; i > 0; --i) {
+      GElf_Sym symbol{};
+      GElf_Addr address = 0;
+      const char* const name =
+          dwfl_module_getsym_info(module, i, &symbol, &address, nullptr, nullptr, nullptr);
+      if (name == nullptr || symbol.st_shndx == SHN_UNDEF ||
+          GELF_ST_BIND(symbol.st_info) == STB_LOCAL || !std::string_view(name).starts_with(wanted))
+        continue;
+      found = address;
+      return DWARF_CB_ABORT;
+    }
+    return DWARF_CB_OK;
+  };
+  dwfl_getmodules(session_, look, &search, 0);
+  return search.second;
+}
+
 Place Symbols::place_with_caller(pid_t thread, const Registers& registers) {
   Place place = place_of(thread, registers.back());
   const bool needs_caller = !is_own(place) && !place.module.empty();

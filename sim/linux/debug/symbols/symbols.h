@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -47,6 +48,8 @@ class Symbols {
   ~Symbols();
 
   Place place_of(pid_t thread, std::uint64_t address);
+  // Of the first global symbol whose name has this beginning, or 0.
+  std::uint64_t address_of(pid_t thread, std::string_view beginning);
   // Of the next instruction. In a library's function, or in one without a name, `function` also has
   // the nearest own one on the stack: "memcpy, a callee of append".
   Place place_with_caller(pid_t thread, const Registers& registers);

@@ -6,6 +6,7 @@
 
 #include "sim/disk/writers.h"
 #include "sim/linux/debug/frames/printed.h"
+#include "sim/linux/debug/frames/readable.h"
 #include "sim/linux/debug/symbols/source_lines.h"
 
 namespace plumbline::frames {
@@ -119,6 +120,16 @@ TEST(Writers, EachByteHasItsLastWriter) {
   EXPECT_EQ(writers.describe_bytes(1, 30, 99), "; written by a");
   EXPECT_EQ(writers.describe_bytes(1, 0, 99), "; written by a; and by b");
   EXPECT_EQ(writers.describe_bytes(1, 0, 10) + writers.describe_bytes(2, 0, 99), "");
+}
+
+TEST(Frames, NamesOfRustAreDecodedForReaders) {
+  const Frame sleep = for_reader({"_RNvNtNtCsjrHSEGnQ3l9_3std6thread9functions5sleep"});
+  EXPECT_EQ(sleep.function, "std::thread::functions::sleep");
+  EXPECT_TRUE(sleep.is_of_runtime);
+  const Frame closure = for_reader({"bank::main::_$u7b$$u7b$closure$u7d$$u7d$"});
+  EXPECT_EQ(closure.function, "bank::main::{{closure}}");
+  EXPECT_FALSE(closure.is_of_runtime);
+  EXPECT_TRUE(for_reader({"_$LT$core..ops..range..Range$LT$T$GT$$GT$::next"}).is_of_runtime);
 }
 
 }  // namespace

@@ -424,6 +424,8 @@ Exit run_made_suite(const Program& program, SimArguments arguments,
   if (suite->empty()) return run_sim(program, with_suite_of_plant(program, arguments));
   std::error_code ignored;
   fs::create_directories(arguments.out, ignored);
+  // This file hides the folder from programs, and the preflight must see the same as the seeds.
+  std::ofstream(fs::path(arguments.out) / "campaigns.jsonl", std::ios::app).close();
   arguments.scenarios.clear();
   const std::vector<reports::CampaignRecord> earlier = campaigns_in(arguments.out);
   for (scenarios::Scenario scenario : *suite) {

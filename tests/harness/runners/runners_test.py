@@ -124,6 +124,11 @@ class Tools(Case):
         self.assertIn("heap_use_after_free in read_entry (entry.c:2", told)
         self.assertIn("command/crash/heap_use_after_free-in-read_entry,main/node", told)
 
+    def test_the_first_preflight_does_not_find_the_folder_of_the_results(self):
+        self.sim("cat */*.json", "--seed=1", "--faults=none", code=1)
+        inputs = (self.place.path / "out/runs/run-0x1/inputs.tsv").read_text("utf-8")
+        self.assertNotIn("./out", inputs)
+
     def test_ctest_names_its_tests(self):
         self.write("CTestTestfile.cmake", 'add_test(adds sh -c "echo sum.c:3: no; exit 1")\n'
                                           "add_test(counts true)\n")

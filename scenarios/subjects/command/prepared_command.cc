@@ -224,7 +224,12 @@ Status PreparedCommand::run_preflight() {
   trial.limit = std::min(trial.limit, kTrialOfTest);
   trial.may_last = true;
   hosts_.on_burst = [this] { ++bursts_; };
-  const Outcome outcome = run(trial, &inputs_);
+  Outcome outcome = run(trial, &inputs_);
+  // It may still build its test, which the seeds should not repeat.
+  if (outcome.is_over_time && bursts_ == 0 && !build_folders_.empty()) {
+    trial.limit = work().limit;
+    outcome = run(trial, &inputs_);
+  }
   hosts_.on_burst = {};
   if (outcome.has_succeeded() && lacks_program(trial, outcome))
     return refuse(trial, "the command ends although one of its programs is missing", outcome, "");

@@ -18,6 +18,7 @@
 #include "sim/linux/debug/frames/printed.h"
 #include "sim/linux/debug/frames/readable.h"
 #include "sim/linux/debug/stacks.h"
+#include "sim/linux/debug/symbols/sites.h"
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/threads/program.h"
 
@@ -30,11 +31,10 @@ constexpr Word kNowhere = 1;       // a thread that jumps to this address stops 
 constexpr Word kStackInUse = 128;  // below its pointer
 constexpr Word kEndOfJavaHeap = Word{32} << 30;  // with compressed pointers
 
-// The note with its build id is in the first pages.
 bool is_of_go(const Thread& thread) {
   std::string head(32 << 10, '\0');
   std::ifstream(fmt::format("/proc/{}/exe", thread.tid())).read(head.data(), std::ssize(head));
-  return head.find(std::string("\4\0\0\0Go\0\0", 8)) != std::string::npos;
+  return symbols::is_program_in_go(head);
 }
 
 // By the stable ABI, an object begins with the count of its references and with its type. A freed

@@ -130,8 +130,14 @@ std::optional<int> Preempter::walk_or_run(Program& program, Thread& thread, bool
 }
 
 void Preempter::preempt(Program& program, Thread& thread, const SitePlan::Switch& change) {
-  preemptions_.push_back({change.id, thread.id, change.hold, name_place(thread),
-                          plan_.order().names_places ? place_of(program, thread).function : ""});
+  std::string function;
+  if (plan_.order().names_places) {
+    const user_regs_struct& registers = thread.registers();
+    const auto [known, is_new] = functions_.try_emplace({thread.id, registers.rip, registers.rsp});
+    if (is_new) known->second = place_of(program, thread).function;
+    function = known->second;
+  }
+  preemptions_.push_back({change.id, thread.id, change.hold, name_place(thread), function});
   program.race->note_preemption(program, thread, change.id);
   if (change.hold > 0) {
     program.scheduler.hold(change.hold);

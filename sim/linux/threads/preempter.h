@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -59,6 +61,8 @@ class Preempter {
   PreemptionPlan walks_;
   std::map<std::uint64_t, std::int64_t> visits_of_calls_;  // in this wave
   std::vector<sim::Preemption> preemptions_;
+  // The names of places with their callers, by the thread, its instruction and its stack pointer.
+  std::map<std::tuple<ThreadId, Word, Word>, std::string> functions_;
 };
 
 }  // namespace plumbline::supervisor

@@ -18,6 +18,7 @@
 #include "sim/linux/debug/core_dumper.h"
 #include "sim/linux/debug/race_observer.h"
 #include "sim/linux/debug/stacks.h"
+#include "sim/linux/debug/symbols/sites.h"
 #include "sim/linux/inputs/variables.h"
 #include "sim/linux/machine/environment.h"
 #include "sim/linux/protocol/sdk_paths.h"
@@ -347,6 +348,7 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   if (flags & CLONE_CHILD_CLEARTID) child.clear_at_exit = call.args[3];
   threads.emplace(id, child);
   if (calls_until_burst && !is_vfork &&
+      !symbols::is_build_tool(name_of_thread(real_pids.at(thread.process))) &&
       *std::exchange(calls_until_burst, kCallsBetweenBursts) <= 0) {
     is_at_burst = true;
     scheduler.work_until(scheduler.now() + Scheduler::kStepMax);

@@ -210,8 +210,16 @@ class Sites::Reader {
   std::vector<Section> stubs_;
 };
 
+bool is_build_tool(std::string_view name) {
+  constexpr std::string_view kTools =
+      " go asm cgo compile link vet cargo rustc rustdoc rustup rust-lld ld ld.gold ld.lld lld mold "
+      "cmake ctest make ninja ";
+  return kTools.contains(" " + std::string(name) + " ");
+}
+
 bool is_runtime_module(std::string_view name) {
-  return starts_with_any(name, {"ld-", "libc.", "libc-", "libm.", "libdl.", "librt.", "libpthread",
+  return is_build_tool(name) ||
+         starts_with_any(name, {"ld-", "libc.", "libc-", "libm.", "libdl.", "librt.", "libpthread",
                                 "libgcc_s.", "libstdc++.", "libc++", "libstd-", "libasan.",
                                 "libtsan.", "libubsan.", "libjemalloc.", "libtcmalloc", "libjvm."});
 }

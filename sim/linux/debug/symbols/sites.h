@@ -22,6 +22,9 @@ struct Site {
 // Whether a file with this name is a library of a language, whose locks are taken to be right.
 bool is_runtime_module(std::string_view name);
 
+// Whether a program with this name only builds or starts tests. Its races are not the user's.
+bool is_build_tool(std::string_view name);
+
 // Without reading its tables.
 bool is_program_in_go(std::string_view file);
 

@@ -54,6 +54,9 @@ class Case(unittest.TestCase):
                            "--jobs=1", "--explain=0", "--out=out", "--progress=none", *words)
         return output, next((self.place.path / "out/runs").iterdir())
 
+    def hang(self, command, *words):
+        return self.tool("sim", f"--run={command}", "--seed=1", "--explain=0", "--out=out", *words)
+
     def compile_c(self):
         subprocess.run(["cc", "-g", "-pthread", HERE / "racy.c", "-o", self.place.path / "racy"],
                        check=True)
@@ -98,13 +101,13 @@ class Short(Case):
 
     def test_a_hang_of_python_shows_all_threads_without_faulthandler(self):
         (self.place.path / "stuck.py").write_text(STUCK_PYTHON, "utf-8")
-        output, _ = self.fail_once(f"env -u PYTHONFAULTHANDLER {sys.executable} stuck.py")
+        output = self.hang(f"env -u PYTHONFAULTHANDLER {sys.executable} stuck.py")
         self.assertIn("take (stuck.py:5)", output)
         self.assertIn("get (queue.py:", output)
 
     def test_a_hang_of_node_shows_its_function(self):
         (self.place.path / "stuck.js").write_text(STUCK_NODE, "utf-8")
-        output, _ = self.fail_once("node stuck.js", "--time=5", "--faults=none")
+        output = self.hang("node stuck.js", "--time=5", "--faults=none")
         self.assertIn("await_peer (stuck.js:2:", output)
 
 
@@ -125,7 +128,7 @@ class Long(Case):
             with self.subTest(name):
                 self.setUp()
                 (self.place.path / name).write_text(source, "utf-8")
-                self.assertRegex(self.fail_once(command, "--faults=none")[0], frame)
+                self.assertRegex(self.hang(command, "--faults=none"), frame)
 
 
 def setUpModule():

@@ -21,7 +21,8 @@ std::string suite_junit(const SuiteSummary& summary);
 inline constexpr std::size_t kSeedsPerBlock = 1000;
 
 // suite.html: one file that makes no request and can be read without its script.
-std::string suite_page(const SuiteSummary& summary);
+// `never_ran_html` is the section of that name.
+std::string suite_page(const SuiteSummary& summary, const std::string& never_ran_html = "");
 
 struct TableOptions {
   bool colour = false;  // ANSI colour as an addition; words carry the meaning.

@@ -291,7 +291,7 @@ std::string slowest(const SuiteSummary& summary) {
 
 }  // namespace
 
-std::string suite_page(const SuiteSummary& summary) {
+std::string suite_page(const SuiteSummary& summary, const std::string& never_ran_html) {
   std::string body = strip(summary);
   for (const std::string& reason : insufficiencies(summary)) body += banner(reason);
   for (const auto& [what, count] : summary.cautions)
@@ -300,7 +300,7 @@ std::string suite_page(const SuiteSummary& summary) {
   body += summary.properties.html(summary.total());
   body += tracked_section(summary) + clusters(summary) + verdict_tables(summary) + matrix(summary) +
           functions(summary) + traffic_section(summary) + faults(summary) + first_writes(summary) +
-          excuses(summary) + probes(summary) + slowest(summary);
+          excuses(summary) + probes(summary) + never_ran_html + slowest(summary);
   return whole_page("Plumbline: " + headline(summary), body);
 }
 

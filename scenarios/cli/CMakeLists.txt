@@ -8,7 +8,7 @@ list(FILTER own INCLUDE REGEX ${own_files})
 list(FILTER sources EXCLUDE REGEX ${own_files})
 add_library(scenarios_cli STATIC ${sources})
 target_link_libraries(scenarios_cli PUBLIC plumbline_flags scenarios_run scenarios_explain
-  scenarios_system plumbline_reports scenarios_processes real_command_line nodes_json)
+  scenarios_system plumbline_reports scenarios_processes real_command_line nodes_json sim_coverage)
 add_executable(plumbline ${own})
 target_link_libraries(plumbline PRIVATE plumbline_flags scenarios_cli scenarios_map scenarios_mvcc
   scenarios_controller scenarios_ring scenarios_partition scenarios_procedures scenarios_model

@@ -5,6 +5,7 @@
 #include "reports/campaign/campaign_records.h"
 #include "reports/campaign/merge.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/function_coverage.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/suite_reports.h"
 
@@ -83,6 +84,7 @@ Status merge_folders(const MergeArguments& arguments, std::vector<std::string>& 
   for (const std::string& folder : arguments.folders) {
     if (written) written = copy_runs(folder, arguments.out);
   }
+  if (written) written = merge_functions(folders, arguments.out);
   if (written) written = replace_file(fs::path(arguments.out) / "results.jsonl", *results);
   if (written) written = replace_file(fs::path(arguments.out) / "campaigns.jsonl", *campaigns);
   return written;

@@ -23,6 +23,7 @@
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/current_results.h"
 #include "scenarios/cli/fault_hints.h"
+#include "scenarios/cli/function_coverage.h"
 #include "scenarios/cli/occasion.h"
 #include "scenarios/cli/other_programs.h"
 #include "scenarios/cli/outdated_results.h"
@@ -37,6 +38,7 @@
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
 #include "scenarios/spec/subject.h"
+#include "sim/linux/coverage/table.h"
 
 namespace plumbline::cli {
 namespace {
@@ -72,6 +74,7 @@ struct SimArguments {
   bool runs_all_cases = false;  // of crash points, in place of seeds
   bool checks_put_off = true;
   bool runs_for_a_time = false;  // in place of a number of seeds
+  bool skips_coverage = false;
   ReportArguments report;
 };
 
@@ -390,7 +393,9 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
       arguments.reuses_results ? test_of_inputs(options) : no_result_is_current);
   if (notes && !arguments.reuses_results) notes->clear();
   Status ran = notes ? note_campaign(arguments.out, record) : Status(notes.error());
+  const std::size_t earlier_bytes = bytes_of_results(arguments.out);
   if (ran) ran = run_campaign(options, arguments.report.terminal, *notes, record);
+  if (ran) ran = save_functions(arguments.out, earlier_bytes);
   record.finished = !interrupted();
   if (ran) ran = note_campaign(arguments.out, record);
   if (!ran && ran.error().code == Errc::kInvalid)
@@ -419,6 +424,8 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
 // The scenarios become files, which reports can name and users can edit.
 Exit run_made_suite(const Program& program, SimArguments arguments,
                     const Program::MakeSuite& make) {
+  // Before the preflight, from whose snapshots the seeds may go on.
+  if (program.add_subject_options && !arguments.skips_coverage) coverage::Table::create();
   const Result<Suite> suite = make(arguments.scenarios);
   if (!suite) return fail_with(Exit::kUsage, suite.error().detail);
   if (suite->empty()) return run_sim(program, with_suite_of_plant(program, arguments));
@@ -488,6 +495,10 @@ void add_campaign_options(CLI::App* command, const Program& program, SimArgument
     command->add_option("--plant", arguments->plant,
                         "switch on this injected bug (needs the plants build)");
   }
+  if (program.add_subject_options) {
+    command->add_flag("--no-coverage", arguments->skips_coverage,
+                      "do not list the functions that never ran, and set no breakpoints for that");
+  }
   command
       ->add_option("--search", arguments->search,
                    "plain, or guided: also continue runs from where they showed something new")
@@ -525,6 +536,7 @@ void make_front_of_sim(CLI::App& command, Program& program,
 void make_front_of_crash(CLI::App& command, Program& program, const Program::MakeSuite& make) {
   auto arguments = std::make_shared<SimArguments>();
   arguments->runs_all_cases = true;
+  arguments->skips_coverage = true;
   arguments->time_budget = kCrashSecondsByDefault;
   arguments->out = "out/crash";
   add_limits_of_campaign(&command, arguments.get());

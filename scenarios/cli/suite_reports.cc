@@ -13,6 +13,7 @@
 #include "nodes/base/hex.h"
 #include "nodes/base/typed_text.h"
 #include "reports/campaign/campaign_records.h"
+#include "reports/campaign/never_ran.h"
 #include "reports/campaign/sufficiency.h"
 #include "reports/campaign/suite_formats.h"
 #include "reports/text.h"
@@ -20,6 +21,7 @@
 #include "scenarios/campaign/processors.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/follow_up.h"
+#include "scenarios/cli/function_coverage.h"
 #include "scenarios/cli/occasion.h"
 #include "scenarios/cli/other_programs.h"
 #include "scenarios/cli/suite_files.h"
@@ -47,6 +49,10 @@ void print_cpu_times() {
       "\nCPU time: %.1f s (servers %.1f s, clients %.1f s, probes %.1f s, Plumbline %.1f s)\n",
       in_seconds(hosted.total_us() - hosted.supervisors_us + own_us), in_seconds(hosted.servers_us),
       in_seconds(hosted.clients_us), in_seconds(hosted.probes_us), in_seconds(own_us));
+}
+
+reports::NeverRan never_ran_in(const fs::path& out, const reports::SuiteSummary& summary) {
+  return {reports::file_content(out / kFunctionsFile).value_or(""), summary};
 }
 
 constexpr std::size_t kPagesMax = 20;
@@ -157,7 +163,12 @@ Status write_suite_reports(const fs::path& out, const reports::SuiteSummary& sum
   Status written = replace_file(out / "suite.json", reports::suite_json(summary));
   if (written) written = replace_file(out / "suite.md", reports::suite_markdown(summary));
   if (written) written = replace_file(out / "junit.xml", reports::suite_junit(summary));
-  if (written) written = replace_file(out / "suite.html", reports::suite_page(summary));
+  const reports::NeverRan never_ran = never_ran_in(out, summary);
+  const std::string list = never_ran.file_text();
+  if (std::error_code ignored; list.empty()) fs::remove(out / reports::NeverRan::kFile, ignored);
+  if (written && !list.empty()) written = replace_file(out / reports::NeverRan::kFile, list);
+  if (written)
+    written = replace_file(out / "suite.html", reports::suite_page(summary, never_ran.html()));
   return written;
 }
 
@@ -267,6 +278,8 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
     const reports::TableOptions table{.colour = use_color(arguments.terminal),
                                       .waits = arguments.waits};
     print_styled(reports::suite_table(summary, table));
+    const fs::path list = fs::path(out) / reports::NeverRan::kFile;
+    print_text("%s", never_ran_in(out, summary).terminal_text(list).c_str());
     print_cpu_times();
     print_text("\nreport: %s\n", (fs::path(out) / "suite.html").c_str());
   }

@@ -58,7 +58,7 @@ Result<ReportContext> prepare_reports(const Program& program, const ReportArgume
 // Appends suite.md to the summary of the job, if this is a job on GitHub.
 Exit append_job_summary(const std::string& out);
 
-// Writes suite.html, suite.json, suite.md and junit.xml. Errors: kIo.
+// Writes suite.html, suite.json, suite.md, junit.xml and never-ran.txt. Errors: kIo.
 Status write_suite_reports(const std::filesystem::path& out, const reports::SuiteSummary& summary);
 
 // Writes all reports of the directory and prints the summary. Returns what the results mean for

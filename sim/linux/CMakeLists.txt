@@ -1,5 +1,5 @@
-plumbline_room(sim_linux DEPS nodes_base sim_descriptors sim_images sim_inputs
-  sim_records sim_preemption sim_frames sim_symbols LIBS fmt::fmt)
+plumbline_room(sim_linux DEPS nodes_base sim_coverage sim_descriptors sim_images
+  sim_inputs sim_records sim_preemption sim_frames sim_symbols LIBS fmt::fmt)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   find_path(SECCOMP_INCLUDE seccomp.h)
 endif()
@@ -18,7 +18,7 @@ else()
   set_source_files_properties(${traced} PROPERTIES HEADER_FILE_ONLY ON)
 endif()
 
-foreach(module debug/frames debug/symbols descriptors hosts images inputs protocol/preemption
-    records)
+foreach(module coverage debug/frames debug/symbols descriptors hosts images inputs
+    protocol/preemption records)
   add_subdirectory(${module})
 endforeach()

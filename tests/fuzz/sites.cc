@@ -7,6 +7,8 @@
 #include <cstdlib>
 #include <string>
 
+#include "sim/linux/debug/symbols/own_functions.h"
+
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string file(reinterpret_cast<const char*>(data), size);  // libelf may write to it
   const plumbline::symbols::Sites sites(file);
@@ -16,6 +18,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       if (site.offset < function.offset || site.offset + 2 > function.offset + function.size)
         std::abort();
     }
+  }
+  std::uint64_t lowest = 0;
+  for (const auto& function : plumbline::symbols::own_functions(file)) {
+    if (function.offset < lowest || function.offset >= size) std::abort();
+    lowest = function.offset + 1;
   }
   return 0;
 }

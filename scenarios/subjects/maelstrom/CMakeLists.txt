@@ -1,4 +1,4 @@
 plumbline_room(scenarios_maelstrom DEPS checker_guarantees checker_history nodes_fiber nodes_json
   nodes_world plumbline_checker plumbline_reports plumbline_sim scenarios_assertions
   scenarios_failures scenarios_subjects scenarios_system scenarios_workload sim_descriptors
-  sim_records)
+  sim_coverage sim_records)

@@ -15,6 +15,7 @@
 
 #include "scenarios/subjects/common/settle.h"
 #include "scenarios/subjects/maelstrom/process_tree.h"
+#include "sim/linux/coverage/table.h"
 #include "sim/linux/descriptors/close_from.h"
 #include "sim/linux/descriptors/exec_words.h"
 #include "sim/linux/inputs/folder_view.h"
@@ -144,7 +145,11 @@ Child::Child(const scenarios::ProgramSpec& program) : is_supervised_(!program.lo
     ::dup2(input_[0], STDIN_FILENO);
     ::dup2(output_[1], STDOUT_FILENO);
     ::dup2(log_[1], STDERR_FILENO);
-    descriptors::close_from(3);
+    if (is_supervised_) {
+      coverage::Table::hand_over(3);
+    } else {
+      descriptors::close_from(3);
+    }
     if (records_)
       ::dup2(::open(records_->path().c_str(), O_PATH | O_CLOEXEC), kDescriptorOfRecords);
     execute(program, records_ ? records_->path() : "");

@@ -57,15 +57,17 @@ class Commands::Command : public Process {
   // `number` counts the earlier launches of its name.
   void start(std::uint64_t salt, std::uint64_t number) {
     const Options& options = owner_->link_.options;
-    process_note::Launch note{.command = id_,
-                              .salt = salt,
-                              .words = launch_->command,
-                              .environment = inputs::overridden(environment_of(options, *launch_),
-                                                                supervisor::sdk_variables()),
-                              .folder = launch_->folder.empty() ? options.folder : launch_->folder,
-                              .logs_stdout = !launch_->on_output,
-                              .user = launch_->user,
-                              .role = launch_->role};
+    process_note::Launch note{
+        .command = id_,
+        .salt = salt,
+        .words = launch_->command,
+        .environment =
+            inputs::overridden(environment_of(options, *launch_), supervisor::sdk_variables()),
+        .folder = launch_->folder.empty() ? options.folder : launch_->folder,
+        .logs_stdout = !launch_->on_output,
+        .user = launch_->user,
+        .role = launch_->role,
+        .is_under_test = options.runs_to_an_end || launch_->role == supervisor::Role::kServer};
     if (launch_->is_from_parked_runtime && number < kParkedStartsMax) {
       const Link& link = owner_->link_;
       const std::int64_t wall_at_start = link.world.clock.wall().ns - link.simulation.now().ns;

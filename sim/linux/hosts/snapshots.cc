@@ -16,7 +16,7 @@
 #include <tuple>
 
 #include "nodes/base/assert.h"
-#include "sim/linux/descriptors/close_from.h"
+#include "sim/linux/coverage/table.h"
 #include "sim/linux/protocol/note_encoding.h"
 #include "sim/linux/supervisor/supervisor.h"
 
@@ -33,7 +33,7 @@ constexpr std::uint64_t kExchangeBytesMax = std::uint64_t{1} << 30;
   const int kept = ::fcntl(lifeline, F_DUPFD, supervisor::kLifeline + 1);
   ::dup2(::dup(socket), STDIN_FILENO);
   ::dup2(kept, supervisor::kLifeline);
-  descriptors::close_from(supervisor::kLifeline + 1);
+  coverage::Table::hand_over(supervisor::kLifeline + 1);
   rlimit memory{};  // a seed limits its own
   ::getrlimit(RLIMIT_AS, &memory);
   memory.rlim_cur = memory.rlim_max;

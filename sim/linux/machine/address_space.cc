@@ -54,6 +54,7 @@ void set_traps(Program& program, const Thread& thread, const std::string& path,
     std::memcpy(&word, (bytes == symbols::kCpuid ? kCpuidTrap : kXgetbvTrap).data(), bytes.size());
     ::ptrace(PTRACE_POKETEXT, thread.tid(), address, word);
   }
+  thread.breakpoints->entries.arm(program, thread, path, code);
 }
 
 Word round_to_pages(Word size) { return (size + kPageBytes - 1) / kPageBytes * kPageBytes; }

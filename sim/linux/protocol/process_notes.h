@@ -106,7 +106,8 @@ struct Launch {
   bool logs_stdout;
   std::string user = {};
   Role role = Role::kServer;
-  KeeperAddress parked = {};  // if there is one, the command begins as a copy of that one
+  bool is_under_test = false;  // a server or a test program, whose functions are watched
+  KeeperAddress parked = {};   // if there is one, the command begins as a copy of that one
 };
 struct Input {
   std::uint64_t command;

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -97,6 +98,7 @@ struct Host {
   DiskRoots roots = {};
   std::optional<FirstUse> first_use = {};
   std::map<CommandId, Role> roles = {};
+  std::set<CommandId> under_test = {};              // see process_note::Launch
   process_note::CpuTimes* cpu_times = nullptr;      // of all hosts
   std::vector<Note> notes = {};                     // for the simulator, at the end of the step
   std::vector<std::unique_ptr<Model>> models = {};  // in the order of Note::Topic

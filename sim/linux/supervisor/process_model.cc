@@ -55,6 +55,7 @@ class ProcessModel : public Model {
   void start(const process_note::Launch& launch) {
     program_.streams.standard[launch.command];  // which also a command that cannot start has
     host_.roles[launch.command] = launch.role;
+    if (launch.is_under_test) host_.under_test.insert(launch.command);
     if (launch.parked.process != 0 && park::adopt_command(host_, launch.command, launch.parked))
       return;
     Invocation invocation{launch.words, launch.environment, launch.folder, launch.logs_stdout,
@@ -114,6 +115,7 @@ class ProcessModel : public Model {
     program_.remove_command(drop.command);
     unread_.erase(drop.command);
     host_.roles.erase(drop.command);
+    host_.under_test.erase(drop.command);
   }
   void on(const sim::PreemptionOrder& order) {
     program_.preempter.follow(order, program_.scheduler);

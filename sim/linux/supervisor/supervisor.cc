@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "sim/linux/coverage/table.h"
 #include "sim/linux/park/keeper.h"
 #include "sim/linux/protocol/lines.h"
 #include "sim/linux/protocol/process_notes.h"
@@ -21,6 +22,7 @@ namespace plumbline::supervisor {
 int supervise([[maybe_unused]] const std::vector<std::string>& command,
               [[maybe_unused]] std::chrono::milliseconds hang_after) {
   using namespace supervisor;
+  coverage::Table::inherit();
   std::string buffer;
   try {
     std::optional<Step> step = read_step(buffer);
@@ -72,6 +74,7 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
 
 int supervise_hosts() {
   using namespace supervisor;
+  coverage::Table::inherit();
   park::begin_group(kLifeline);
 #ifdef PLUMBLINE_TRACING
   return serve_hosts();

@@ -31,9 +31,10 @@ bool set_breakpoint(const Tracee& thread, Word address, Breakpoints::Site& site,
   return ::ptrace(PTRACE_POKETEXT, thread.tid(), aligned, std::bit_cast<Word>(bytes)) == 0;
 }
 
-// If a SIGTRAP of the program was pending, the
-// kernel has reported that one in place of ours.
-void undo_trap(Program& program, Thread& thread) {
+}  // namespace
+
+// If a SIGTRAP of the program was pending, the kernel has reported that one in place of ours.
+void undo_trap(Program& program, Thread& thread, bool is_of_go) {
   siginfo_t info{};
   ::ptrace(PTRACE_GETSIGINFO, thread.tid(), 0, &info);
   const bool was_pending = info.si_code != SI_KERNEL;
@@ -42,19 +43,18 @@ void undo_trap(Program& program, Thread& thread) {
   const bool ignores = action.handler == reinterpret_cast<Word>(SIG_IGN);
   const bool handles = action.handler != 0 && !ignores && (action.flags & SA_RESETHAND) == 0;
   // Go handles all signals, but blocks them only in its runtime, which has no sites.
-  const bool is_lost =
-      ignores || (handles && !thread.breakpoints->is_of_go && !thread.has_handler(SIGTRAP));
+  const bool is_lost = ignores || (handles && !is_of_go && !thread.has_handler(SIGTRAP));
   if (is_lost) thread.store(thread.scratch, action);
   const auto repair = [&] {
     if (is_lost) thread.inject({SYS_rt_sigaction, {SIGTRAP, thread.scratch, 0, sizeof(Word)}});
     if (was_pending) thread.inject({SYS_tkill, {static_cast<Word>(thread.tid()), SIGTRAP}});
   };
   if (is_lost || was_pending) thread.between_instructions(repair);
-  if (was_pending || (is_lost && handles))
+  // Programs block these two only with all others, and then leave out SIGILL if they do SIGTRAP.
+  constexpr Word kSignsOfAll = Word{1} << (SIGILL - 1) | Word{1} << (SIGSTKFLT - 1);
+  if (was_pending || (handles ? is_lost : (thread.blocked_signals() & kSignsOfAll) == kSignsOfAll))
     thread.block_signals(thread.blocked_signals() | Word{1} << (SIGTRAP - 1));
 }
-
-}  // namespace
 
 Breakpoints::Site* Breakpoints::find(Word address) {
   const auto found = sites_.find(address);
@@ -88,7 +88,7 @@ std::optional<Word> Breakpoints::take_hit(Program& program, Thread& thread, int 
   const Site* const site = status == W_STOPCODE(SIGTRAP) ? find(address) : nullptr;
   if (site == nullptr || !site->is_armed) return std::nullopt;
   thread.change_registers().rip = address;
-  undo_trap(program, thread);
+  undo_trap(program, thread, is_of_go);
   return address;
 }
 

@@ -8,6 +8,7 @@
 #include "sim/linux/debug/memory_map.h"
 #include "sim/linux/debug/symbols/sites.h"
 #include "sim/linux/supervisor/tracee.h"
+#include "sim/linux/threads/entries.h"
 #include "sim/linux/threads/site_plan.h"
 
 namespace plumbline::supervisor {
@@ -19,7 +20,8 @@ struct Thread;
 // site, in the process's private copy of the page.
 //
 // When a thread that blocks or ignores SIGTRAP meets one, the kernel unblocks that signal and
-// removes its action. If the program has set an action, this class restores both.
+// removes its action. If the program has set a handler, this class restores both. Otherwise
+// nothing shows that the signal was blocked, and it is taken to have been if all others are.
 //
 // Invariants
 //  1. It changes a byte only if the word around it is still that of the file. So it leaves alone
@@ -56,9 +58,14 @@ class Breakpoints {
   bool is_of_go = false;
   std::vector<Mapping> mappings;
 
+  Entries entries;
+
  private:
   std::unordered_map<Word, Site> sites_;
   std::vector<Word> resting_;
 };
+
+// Restores the treatment of SIGTRAP after an int3. That is cheaper in code that is known to be Go.
+void undo_trap(Program& program, Thread& thread, bool is_of_go);
 
 }  // namespace plumbline::supervisor

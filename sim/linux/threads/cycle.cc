@@ -10,6 +10,8 @@
 #include <tuple>
 #include <utility>
 
+#include "sim/linux/threads/program.h"
+
 namespace plumbline::supervisor {
 namespace {
 
@@ -143,12 +145,13 @@ std::string Cycle::read_memory(const Tracee& thread) const {
 }
 
 // If SIGTRAP is blocked or ignored, the trap of a step removes its handler and unblocks it.
-Stepper::Stepper(Tracee& thread)
+Stepper::Stepper(Thread& thread)
     : thread_(thread),
       blocked_signals_(thread.blocked_signals()),
       may_step_(!thread.is_ignored_or_pending(SIGTRAP) &&
                 (thread.registers().eflags & kTrapFlag) == 0) {
   if ((blocked_signals_ & kTrapSignal) != 0) thread.block_signals(blocked_signals_ & ~kTrapSignal);
+  thread.breakpoints->entries.pass(thread, thread.registers().rip);
 }
 
 Stepper::~Stepper() {
@@ -161,6 +164,7 @@ bool Stepper::advance(std::size_t steps) {
     siginfo_t info{};
     ::ptrace(PTRACE_GETSIGINFO, thread_.tid(), 0, &info);
     if (status != W_STOPCODE(SIGTRAP) || info.si_code != TRAP_TRACE) stop = status;
+    thread_.breakpoints->entries.pass(thread_, thread_.registers().rip);
   }
   return may_step_ && !stop;
 }

@@ -10,6 +10,8 @@
 
 namespace plumbline::supervisor {
 
+struct Thread;
+
 // One round of a loop, after which all registers of the thread and all memory that it uses are as
 // before. The thread repeats this round until something else changes that memory.
 //
@@ -31,7 +33,7 @@ struct Cycle {
 class Stepper {
  public:
   // REQUIRES: the thread is stopped between two instructions.
-  explicit Stepper(Tracee& thread);
+  explicit Stepper(Thread& thread);
   Stepper(const Stepper&) = delete;
   ~Stepper();
 
@@ -45,7 +47,7 @@ class Stepper {
   std::optional<int> stop;
 
  private:
-  Tracee& thread_;
+  Thread& thread_;
   Word blocked_signals_;
   bool may_step_;
 };

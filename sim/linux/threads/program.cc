@@ -294,6 +294,7 @@ void Program::on_call(Thread& thread) {
   if (!std::exchange(thread.traps_cpuid, true)) return trap_cpuid(thread);
   const Call call = thread.call();
   if (host != nullptr && host->first_use && host->first_use->hold(*this, thread, call)) return;
+  if (call.number == SYS_listen) thread.breakpoints->entries.note_listener();
   if (call.number == SYS_exit_group && preempter.delay_exit(*this, thread)) return;
   scheduler.begin_call();
   // Lookups take no time and count in no hash, so that one more moves no later event.

@@ -162,7 +162,9 @@ std::optional<int> run_or_spin(Program& program, Thread& thread, int signal, std
     thread.patience = patience;
     int status = program.strace ? program.strace->run(thread.id, thread, std::exchange(signal, 0))
                                 : thread.run(std::exchange(signal, 0));
-    while (thread.is_before_watched_call()) status = thread.run();
+    while (thread.is_before_watched_call() ||
+           thread.breakpoints->entries.take_hit(program, thread, status))
+      status = thread.run();
     thread.patience.reset();
     if (status >> 16 != PTRACE_EVENT_STOP) return status;
     if (thread.call().number == -1) skip_delay_loop(thread);

@@ -1,0 +1,1 @@
+plumbline_room(sim_coverage DEPS sim_descriptors)

@@ -150,6 +150,8 @@ void RaceObserver::choose_watches() {
     if (!watch || !access.may_be_data || (answer_.has_global_lock && access.before != access.after))
       continue;
     const symbols::Place data = place_of(*program_, *thread_, watch->address);
+    // Threads share the loader's variables whenever they call a function for the first time.
+    if (data.module.starts_with("ld-")) continue;
     if (answer_.has_own_stacks && !data.module.empty() && !data.module.contains(" (deleted)"))
       continue;
     watch->memory = data.function.empty() ? fmt::format("{:#x}", access.address)

@@ -12,7 +12,7 @@ else()
   set(untraced machine/environment machine/fixed_machine park/keeper
     protocol/host_protocol protocol/keeper_calls protocol/lines
     supervisor/machine_probe supervisor/supervisor threads/family threads/pace
-    threads/preemption_plan threads/scheduler threads/site_plan)
+    threads/scheduler threads/site_plan)
   list(JOIN untraced | untraced)
   list(FILTER traced EXCLUDE REGEX "/(${untraced})\\.cc$")
   set_source_files_properties(${traced} PROPERTIES HEADER_FILE_ONLY ON)

@@ -17,13 +17,9 @@ constexpr std::size_t kStepBytesMax = 8 << 20;
 
 }  // namespace
 
-void Strace::switch_to(ThreadId id) {
+int Strace::run(ThreadId id, Tracee& thread, int signal) {
   show_unfinished(/*even_if_ready=*/false);
   last_ = id;
-}
-
-int Strace::run(ThreadId id, Tracee& thread, int signal) {
-  switch_to(id);
   for (;;) {
     if (thread.is_before_call()) {
       PLUMB_ASSERT(signal == 0 && open_.contains(id));

@@ -26,11 +26,6 @@ class Strace {
 
   // In place of Tracee::run().
   int run(ThreadId id, Tracee& thread, int signal);
-  // Its parts, for a caller that moves the thread itself. begin_call() is for a stop by the filter,
-  // and returns whether the ordinary filter lets this call pass.
-  void switch_to(ThreadId id);
-  bool begin_call(ThreadId id, const Tracee& thread);
-  void take_result(ThreadId id, const Tracee& thread, int signal);
 
   void note_start(ThreadId id, const std::vector<std::string>& command);
   void note_end_of_thread(ThreadId id);
@@ -46,6 +41,9 @@ class Strace {
     bool is_shown = false;  // as unfinished
   };
 
+  // For a stop by the filter. Returns whether the ordinary filter lets this call pass.
+  bool begin_call(ThreadId id, const Tracee& thread);
+  void take_result(ThreadId id, const Tracee& thread, int signal);
   void add_line(ThreadId id, const std::string& text);
   void end_call(ThreadId id, const std::string& text);
   void show_unfinished(bool even_if_ready);

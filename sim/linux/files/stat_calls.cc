@@ -92,7 +92,7 @@ std::optional<struct stat> stat_in_place_of(Thread& thread, int folder, const st
       static_cast<int>(::syscall(kOpenat2, start.get(), path.c_str(), how, sizeof how)));
   struct stat file{};
   if (found.get() < 0 ? errno != ENOENT : ::fstat(found.get(), &file) != 0) return std::nullopt;
-  thread.answer_as_made(0);
+  thread.answer(0);
   fail_unless(found.get() >= 0, ENOENT);
   return file;
 }

@@ -102,7 +102,6 @@ void Tracee::begin_watched_call() {
 
 void Tracee::start(int request, int signal) {
   if (is_before_watched_call()) begin_watched_call();
-  is_answered_as_made_ = false;
   if (std::exchange(has_changed_registers_, false)) ::ptrace(PTRACE_SETREGS, tid_, 0, &registers_);
   children_.move_to_own_core(tid_, core_);
   address_of_text_ = 0;
@@ -139,42 +138,34 @@ void Tracee::resume_within_call(int request) {
 }
 
 int Tracee::run(int signal) {
-  const int request = stops_at_all_calls ? PTRACE_SYSCALL : PTRACE_CONT;
-  if (!patience) return resume(request, signal);
+  if (!patience) return resume(PTRACE_CONT, signal);
   // An interrupt might cut this call short, or make the filter stop it twice.
   const bool is_safe = is_before_call() && !may_have_interrupt_ && ignores_interrupt(call().number);
-  if (!is_safe && (is_before_call() || is_entering_call())) {
+  if (!is_safe && is_before_call()) {
     const int status = resume(PTRACE_SYSCALL, signal);
-    if (stops_at_all_calls || !WIFSTOPPED(status) || status >> 16 != 0) return status;
+    if (!WIFSTOPPED(status) || status >> 16 != 0) return status;
   }
-  start(request, signal);
-  const std::optional<int> status = await_stop(request, patience);
+  start(PTRACE_CONT, signal);
+  const std::optional<int> status = await_stop(PTRACE_CONT, patience);
   const bool may_be_stale = std::exchange(may_have_interrupt_, false);
-  if (!status) return interrupt(request);
+  if (!status) return interrupt();
   return may_be_stale && is_interrupt(*status) ? run() : *status;
 }
 
-bool Tracee::is_entering_call() const {
-  return stops_at_all_calls && call().number != -1 && static_cast<long>(registers_.rax) == -ENOSYS;
-}
-
-int Tracee::interrupt(int request) {
+int Tracee::interrupt() {
   const user_regs_struct before = registers_;
   ::ptrace(PTRACE_INTERRUPT, tid_, 0, 0);
-  const int status = *await_stop(request);
+  const int status = *await_stop(PTRACE_CONT);
   if (is_interrupt(status)) {
     if (std::memcmp(&before, &registers_, sizeof before) != 0) complete_interrupted_call();
     return status;
   }
   // If the thread had stopped already, the interrupt is still pending. It must not reach a call.
-  const bool is_at_filter = is_before_call();
   may_have_interrupt_ = true;
-  if (!is_at_filter && !(status == W_STOPCODE(SIGTRAP) && is_entering_call())) return status;
+  if (!is_before_call()) return status;
   rewind_call();
   finish();  // any stop takes the interrupt with it
-  if (is_at_filter) return resume(PTRACE_CONT, 0);
-  while (!is_entering_call()) finish();
-  return status;
+  return resume(PTRACE_CONT, 0);
 }
 
 void Tracee::rewind_call() {
@@ -252,11 +243,6 @@ Call Tracee::call() const {
 void Tracee::answer(long result) {
   change_registers().orig_rax = -1;
   registers_.rax = result;
-}
-
-void Tracee::answer_as_made(long result) {
-  is_answered_as_made_ = is_before_call();
-  answer(result);
 }
 
 void Tracee::set_call(const Call& call) {

@@ -105,10 +105,6 @@ class Tracee {
   Call call() const;
   // Sets the result. The kernel skips a call that it has not yet made.
   void answer(long result);
-  // The same, where the supervisor does the kernel's work. A walk of the Preempter then counts its
-  // steps as after an attempt, so that a saved run does not depend on which of the two made a call.
-  void answer_as_made(long result);
-  bool is_answered_as_made() const { return is_answered_as_made_; }
   void set_call(const Call& call);
   // Makes `call` in place of the thread's own, without blocking, and returns the result.
   long attempt(const Call& call) { return replace_call(call, /*may_block=*/true); }
@@ -164,8 +160,6 @@ class Tracee {
 
   // An exec turns the trap off, and the next stop at a call turns it on.
   bool traps_cpuid = false;
-  // run() then also stops with SIGTRAP before each system call, ahead of the filter.
-  bool stops_at_all_calls = false;
   std::optional<Patience> patience = {};
   Observer* observer = nullptr;
   // Set when the thread changes the action for SIGCHLD. /proc does not show SA_NOCLDWAIT.
@@ -179,8 +173,7 @@ class Tracee {
   std::optional<int> await_stop(int request, const std::optional<Patience>& limit = {});
   int note_stop(int status);
   int resume(int request, int signal);
-  bool is_entering_call() const;
-  int interrupt(int request);
+  int interrupt();
   void rewind_call();
   void complete_interrupted_call();
   void resume_within_call(int request);
@@ -193,7 +186,6 @@ class Tracee {
   bool has_changed_registers_ = false;
   bool is_stopped_by_filter_ = false;
   bool is_in_clone_ = false;
-  bool is_answered_as_made_ = false;
   mutable Word address_of_text_ = 0;  // several models read the path of one call
   mutable std::string text_;
   std::optional<Call> fork_;         // as the program has made it, while the kernel makes another

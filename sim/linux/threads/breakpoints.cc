@@ -37,7 +37,7 @@ bool set_breakpoint(const Tracee& thread, Word address, Breakpoints::Site& site,
 void undo_trap(Program& program, Thread& thread, bool is_of_go) {
   siginfo_t info{};
   ::ptrace(PTRACE_GETSIGINFO, thread.tid(), 0, &info);
-  const bool was_pending = info.si_code != SI_KERNEL;
+  const bool was_pending = info.si_code <= SI_USER;
   SignalAction& action = program.threads.at(thread.process).trap_action;
   if (const auto changed = std::exchange(thread.new_trap_action, {})) action = *changed;
   const bool ignores = action.handler == reinterpret_cast<Word>(SIG_IGN);

@@ -10,6 +10,7 @@
 #include "sim/linux/supervisor/tracee.h"
 #include "sim/linux/threads/entries.h"
 #include "sim/linux/threads/site_plan.h"
+#include "sim/linux/threads/walker.h"
 
 namespace plumbline::supervisor {
 
@@ -53,10 +54,10 @@ class Breakpoints {
 
   // What the last wave has seen of the process; see site_sample.h.
   std::optional<std::uint64_t> wave;
-  bool was_threaded = false;
-  bool has_generated_code = false;
+  std::int64_t threads = 0;
   bool is_of_go = false;
   std::vector<Mapping> mappings;
+  GeneratedCode generated;
 
   Entries entries;
 
@@ -65,7 +66,8 @@ class Breakpoints {
   std::vector<Word> resting_;
 };
 
-// Restores the treatment of SIGTRAP after an int3. That is cheaper in code that is known to be Go.
+// Restores the treatment of SIGTRAP after any breakpoint. That is cheaper in code that is known to
+// be Go.
 void undo_trap(Program& program, Thread& thread, bool is_of_go);
 
 }  // namespace plumbline::supervisor

@@ -144,6 +144,12 @@ std::string Cycle::read_memory(const Tracee& thread) const {
   return bytes;
 }
 
+Code code_at(const Tracee& thread) {
+  Code code{};
+  try_read(thread, thread.registers().rip, code.data(), code.size());
+  return code;
+}
+
 // If SIGTRAP is blocked or ignored, the trap of a step removes its handler and unblocks it.
 Stepper::Stepper(Thread& thread)
     : thread_(thread),
@@ -172,9 +178,7 @@ bool Stepper::advance(std::size_t steps) {
 std::optional<Cycle> Stepper::find_cycle(std::size_t steps) {
   Round round;
   for (std::size_t limit = steps; round.instructions.size() < std::min(limit, 8 * steps);) {
-    Code code{};
-    try_read(thread_, thread_.registers().rip, code.data(), code.size());  // up to an unmapped page
-    const std::optional<Operands> operands = operands_of(code, thread_.registers());
+    const std::optional<Operands> operands = operands_of(code_at(thread_), thread_.registers());
     if (!operands) break;
     if (operands->is_pause) limit += 8;
     round.begin_instruction(thread_, *operands);

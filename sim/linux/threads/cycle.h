@@ -29,6 +29,9 @@ struct Cycle {
   std::string read_memory(const Tracee& thread) const;
 };
 
+// The bytes from the thread's next instruction on. Those of an unmapped page are zeros.
+Code code_at(const Tracee& thread);
+
 // Makes single steps that the program cannot notice, so that it does not matter when it makes them.
 class Stepper {
  public:

@@ -27,6 +27,9 @@ struct Head {
   int rex = 0;  // the bits W, R, X and B
   Word segment = 0;
   bool has_short_address = false;
+  bool has_short_operand = false;
+  bool has_lock = false;
+  bool has_rep = false;
   bool is_evex = false;
 };
 
@@ -38,7 +41,10 @@ Head head_of(const Code& code, const user_regs_struct& registers) {
     head.rex = *at >> 4 == 4 ? *at & 15 : 0;
     if (*at == 0x64) head.segment = registers.fs_base;
     if (*at == 0x65) head.segment = registers.gs_base;
-    if (*at == 0x67) head.has_short_address = true;
+    head.has_short_operand |= *at == 0x66;
+    head.has_short_address |= *at == 0x67;
+    head.has_lock |= *at == 0xf0;
+    head.has_rep |= *at >= 0xf2;
   }
   if (*at == 0x0f) {
     head.map = at[1] == 0x38 ? 2 : at[1] == 0x3a ? 3 : 1;
@@ -138,6 +144,24 @@ std::vector<MemoryRange> ranges_of_modrm(const Head& head, const Code& code,
   return ranges;
 }
 
+// Arithmetic and logic with a register or an immediate, but not cmp; not and neg; inc and dec.
+std::optional<MemoryRange> plain_update_of(const Head& head, Word address) {
+  const int variant = *head.rest >> 3 & 7;
+  const bool has_immediate = is_in(head.opcode, {{0x80, 0x83}});
+  const bool updates = head.opcode < 0x38 ? head.opcode % 8 < 2
+                       : has_immediate    ? variant != 7
+                                          : (head.opcode >> 1 == 0xf6 >> 1 && variant >> 1 == 1) ||
+                                                (head.opcode >= 0xfe && variant < 2);
+  if (head.map != 0 || head.has_lock || !updates) return std::nullopt;
+  const Word size = head.opcode % 2 == 0     ? 1
+                    : (head.rex & 8) != 0    ? 8
+                    : head.has_short_operand ? 2
+                                             : 4;
+  const bool is_from_end = (*head.rest & 0xc7) == 5;
+  if (is_from_end && has_immediate) address += head.opcode == 0x81 ? std::min<Word>(size, 4) : 1;
+  return MemoryRange{address, size};
+}
+
 }  // namespace
 
 std::optional<Operands> operands_of(const Code& code, const user_regs_struct& registers) {
@@ -148,9 +172,13 @@ std::optional<Operands> operands_of(const Code& code, const user_regs_struct& re
     return head.map == 0 && is_in(head.opcode, opcodes);
   };
   if (uses_modrm(head)) operands.data = ranges_of_modrm(head, code, registers);
+  if (!operands.data.empty())
+    operands.plain_update = plain_update_of(head, operands.data[0].address);
   // A single step makes one round of a repeated instruction for strings.
-  if (is_one_of({{0xa4, 0xa7}, {0xaa, 0xaf}}))
+  if (is_one_of({{0xa4, 0xa7}, {0xaa, 0xaf}})) {
     operands.data = {{head.segment + registers.rsi, 8}, {registers.rdi, 8}};
+    operands.is_repeated = head.has_rep;
+  }
   if (is_one_of({{0x50, 0x5f}, {0x68, 0x6a}, {0xc2, 0xc3}, {0xe8, 0xe8}, {0xff, 0xff}}))
     operands.stack = {registers.rsp - 8, 16};
   if (is_one_of({{0xc9, 0xc9}})) operands.stack = {registers.rbp, 8};

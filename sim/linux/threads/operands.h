@@ -25,6 +25,9 @@ struct Operands {
   std::vector<MemoryRange> data = {};
   MemoryRange stack = {};  // what push, pop, call, ret and leave use
   bool is_pause = false;
+  bool is_repeated = false;  // by the prefix `rep`
+  // Exactly the bytes that it reads and then writes without a lock, as `counter++` does.
+  std::optional<MemoryRange> plain_update = {};
 };
 
 // Returns nothing for an instruction with effects that such ranges do not describe, as a system

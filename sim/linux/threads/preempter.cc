@@ -2,13 +2,16 @@
 
 #include <sys/syscall.h>
 
+#include <cerrno>
 #include <string>
+#include <utility>
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "sim/linux/debug/race_observer.h"
 #include "sim/linux/debug/stacks.h"
 #include "sim/linux/supervisor/machine_probe.h"
+#include "sim/linux/threads/cycle.h"
 #include "sim/linux/threads/program.h"
 #include "sim/linux/threads/site_sample.h"
 #include "sim/linux/threads/spin.h"
@@ -23,11 +26,39 @@ std::uint64_t site_of_call(const Thread& thread) {
   return combine(mix(thread.registers().rip), thread.registers().rsp % 2'048);
 }
 
+// Whether the thread will go on at the instruction that its registers name. After EINTR, a call
+// such as ppoll has yet to put back the mask that it had replaced.
+bool goes_straight_on(const Thread& thread) {
+  return !thread.will_repeat_call() && static_cast<long>(thread.registers().rax) != -EINTR;
+}
+
+std::optional<HalfUpdate> begin_update(const Thread& thread) try {
+  const std::optional<Operands> operands = operands_of(code_at(thread), thread.registers());
+  if (!operands || !operands->plain_update) return std::nullopt;
+  HalfUpdate half{operands->plain_update->address, std::string(operands->plain_update->size, '\0')};
+  thread.read(half.address, half.bytes.data(), half.bytes.size());
+  return half;
+} catch (const BadAddress&) {
+  return std::nullopt;
+}
+
+// The instruction runs next, so no thread sees the old bytes again. A signal handler would.
+void resume_update(const Thread& thread, const HalfUpdate& half) try {
+  std::string bytes = half.bytes;
+  thread.read(half.address, bytes.data(), bytes.size());
+  if (bytes != half.bytes && !thread.has_signal()) thread.write(half.address, half.bytes);
+} catch (const BadAddress&) {  // NOLINT(bugprone-empty-catch): the instruction gets that fault
+}
+
 }  // namespace
+
+Stopped cannot_preempt(const std::string& lack, const std::string& remedy) {
+  return {"cannot-trace", "the fault preempt needs " + lack + ", which this machine lacks; " +
+                              remedy + ", or name other faults with --faults"};
+}
 
 void Preempter::follow(const sim::PreemptionOrder& order, Scheduler& scheduler) {
   plan_.follow(order, scheduler.now());
-  walks_.follow(order, scheduler.now());
   scheduler.draw_priorities(std::nullopt);
 }
 
@@ -39,14 +70,15 @@ std::optional<int> Preempter::run(Program& program, Thread& thread, int signal) 
   const bool has_rival = program.scheduler.has_rival();
   const bool is_on = plan_.is_on() && has_rival;
   if (is_on) prepare(program, thread);
-  const bool may_stop = is_on && signal == 0 && can_walk(thread);
+  const bool may_stop = is_on && signal == 0 && goes_straight_on(thread);
   if (may_stop && is_after_call && visit_call(program, thread)) return std::nullopt;
   Breakpoints& breakpoints = *thread.breakpoints;
   if (has_rival) breakpoints.arm_resting(thread);
   if (is_decided) breakpoints.rest(thread, thread.registers().rip);
-  std::optional<int> stop = may_stop && breakpoints.has_generated_code
-                                ? walk_or_run(program, thread, is_after_call)
-                                : run_to_next_stop(program, thread, signal);
+  const std::optional<HalfUpdate> half = std::exchange(thread.half_update, {});
+  if (half && is_decided && signal == 0) resume_update(thread, *half);
+  std::optional<int> stop = signal != 0 ? run_to_next_stop(program, thread, signal)
+                                        : walk_or_run(program, thread, may_stop);
   while (const auto site = stop ? breakpoints.take_hit(program, thread, *stop) : std::nullopt) {
     if (has_rival && visit_breakpoint(program, thread, *site)) {
       thread.decided_site = *site;
@@ -55,7 +87,7 @@ std::optional<int> Preempter::run(Program& program, Thread& thread, int signal) 
     if (has_rival) breakpoints.arm_resting(thread);
     if (plan_.is_on()) plan_.charge(1);
     breakpoints.rest(thread, *site);
-    stop = run_to_next_stop(program, thread, 0);
+    stop = walk_or_run(program, thread, is_on);
   }
   return stop;
 }
@@ -75,8 +107,11 @@ void Preempter::prepare(Program& program, Thread& thread) {
 bool Preempter::visit_call(Program& program, Thread& thread) {
   const Wave& wave = plan_.wave();
   const std::uint64_t site = site_of_call(thread);
-  if (!wave.has_call(site)) return false;
+  const bool has_walks = !thread.breakpoints->generated.is_empty();
+  if (!wave.has_call(site) && !has_walks) return false;
   const std::int64_t visit = visits_of_calls_[site]++;
+  if (has_walks) plan_walk(thread, plan_, site, visit);
+  if (!wave.has_call(site)) return false;
   if (!plan_.keeps(wave, symbols::Site::Kind::kSync, site, visit, std::ssize(program.threads)))
     return false;
   const std::optional<SitePlan::Switch> change = plan_.visit(wave, site, visit);
@@ -96,7 +131,7 @@ bool Preempter::visit_breakpoint(Program& program, Thread& thread, Word address)
   if (!plan_.is_on() ||
       !plan_.keeps(site.wave, site.kind, address, site.visits, std::ssize(program.threads)))
     breakpoints.remove(thread, address);
-  if (change) preempt(program, thread, *change);
+  if (change) preempt_at_site(program, thread, *change);
   return change.has_value();
 }
 
@@ -112,21 +147,19 @@ bool Preempter::delay_exit(Program& program, Thread& thread) {
   return true;
 }
 
-std::optional<int> Preempter::walk_or_run(Program& program, Thread& thread, bool is_after_call) {
-  const Nanos now = program.scheduler.now();
-  std::optional<Walk> walk = std::exchange(thread.sequel, {});
-  if (is_after_call) walk = walks_.visit(site_of_call(thread), now);
-  for (; walk && walks_.can_afford(*walk, now); walk = walk->sequel()) {
-    const WalkEnd end = take_walk(program, thread, *walk, walks_.vain_leaps(*walk));
-    walks_.charge(*walk, end.steps, end.kind == WalkEnd::kArrived);
-    if (end.kind == WalkEnd::kStopped) return end.stop;
-    if (end.kind == WalkEnd::kGaveUp) break;
-    if (walks_.is_spared(*walk)) continue;
-    preempt(program, thread, {walk->id(), walk->hold()});
-    thread.sequel = walk->sequel();
-    return std::nullopt;
-  }
-  return run_to_next_stop(program, thread, 0);
+std::optional<int> Preempter::walk_or_run(Program& program, Thread& thread, bool may_stop) {
+  if (!may_stop || thread.walk.steps <= 0 || program.spins.waiting.contains(thread.id))
+    return run_to_next_stop(program, thread, 0);
+  const WalkEnd end = take_walk(program, thread, plan_);
+  if (end.change) preempt_at_site(program, thread, *end.change);
+  return end.stop;
+}
+
+void Preempter::preempt_at_site(Program& program, Thread& thread, const SitePlan::Switch& change) {
+  thread.decided_site = thread.registers().rip;
+  thread.breakpoints->rest(thread, thread.decided_site);
+  thread.half_update = begin_update(thread);
+  preempt(program, thread, change);
 }
 
 void Preempter::preempt(Program& program, Thread& thread, const SitePlan::Switch& change) {

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "sim/linux/protocol/lines.h"
 #include "sim/linux/protocol/preemption/preemption.h"
 #include "sim/linux/supervisor/tracee.h"
-#include "sim/linux/threads/preemption_plan.h"
 #include "sim/linux/threads/scheduler.h"
 #include "sim/linux/threads/site_plan.h"
 
@@ -19,13 +19,21 @@ namespace plumbline::supervisor {
 class Program;
 struct Thread;
 
+// An instruction such as `incl (%rax)` first reads and then writes, and another processor may write
+// between the two. So a thread that is preempted there has read already.
+struct HalfUpdate {
+  Word address = 0;
+  std::string bytes = {};
+};
+
+Stopped cannot_preempt(const std::string& lack, const std::string& remedy);
+
 // Carries out the fault `preempt` for the threads of one Program.
 //
 // The scheduler switches threads only at system calls, so it cannot find a race between two
 // instructions. This class stops a thread at *sites*: at Breakpoints in the program's own code,
 // after a system call, and before an exit. The SitePlan decides whether the thread is held there,
-// or gives way. Generated code has no breakpoints, so in a process with such code, walks of single
-// steps begin after some calls.
+// or gives way. Generated code has no breakpoints, so a Walk finds its sites by single steps.
 //
 // Order of calls, in each step: follow() if the simulator has a new order; run() for each turn of a
 // thread, also while the fault is off; take_preemptions() for the answer.
@@ -54,11 +62,11 @@ class Preempter {
   // These two return whether the thread is preempted.
   bool visit_call(Program& program, Thread& thread);
   bool visit_breakpoint(Program& program, Thread& thread, Word address);
-  std::optional<int> walk_or_run(Program& program, Thread& thread, bool is_after_call);
+  std::optional<int> walk_or_run(Program& program, Thread& thread, bool may_stop);
+  void preempt_at_site(Program& program, Thread& thread, const SitePlan::Switch& change);
   void preempt(Program& program, Thread& thread, const SitePlan::Switch& change);
 
   SitePlan plan_;
-  PreemptionPlan walks_;
   std::map<std::uint64_t, std::int64_t> visits_of_calls_;  // in this wave
   std::vector<sim::Preemption> preemptions_;
   // The names of places with their callers, by the thread, its instruction and its stack pointer.

@@ -103,7 +103,7 @@ void handle_group_call(Program& program, Thread& thread, const Call& call) {
     if (call.number == SYS_setsid) return thread.answer(thread.process);
     if (call.number == SYS_setpgid && is_own(0) && is_own(1)) return thread.answer(0);
   }
-  thread.answer_as_made(answer_group_call(program, thread, call));
+  thread.answer(answer_group_call(program, thread, call));
 }
 
 void handle_capabilities(Program& program, Thread& thread, const Call& call) {
@@ -128,11 +128,11 @@ void handle_prctl(Program& program, Thread& thread, const Call& call) {
     case PR_GET_PDEATHSIG: thread.store(call.args[1], thread.death_signal); break;
     case PR_SET_CHILD_SUBREAPER:
       program.family.set_subreaper(thread.process, call.args[1] != 0);
-      return thread.answer_as_made(0);
+      return thread.answer(0);
     case PR_GET_CHILD_SUBREAPER:
       fail_unless(call.args[1] != 0, EFAULT);
       thread.store<int>(call.args[1], program.family.at(thread.process).is_subreaper);
-      return thread.answer_as_made(0);
+      return thread.answer(0);
     case PR_SET_PTRACER: break;
     default: return;
   }

@@ -94,7 +94,9 @@ struct Thread : Tracee {
   bool is_after_call = false;
   bool has_delayed_exit = false;
   Word decided_site = 0;  // the breakpoint at which it stands
-  std::optional<Walk> sequel = {};
+  std::optional<HalfUpdate> half_update = {};
+  Walk walk = {};
+  int walks = 0;
   Nanos started = 0;  // only on a host
   long last_call = -1;
   long repeats_of_call = 0;

@@ -32,7 +32,7 @@ void send_signal(Program& program, Thread& thread, const std::vector<Call>& call
       (signal == SIGSTOP || signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU))
     throw refused("kill to pause a process", "let the simulator pause the node");
   long result = signal >= 0 && signal < NSIG ? 0 : -EINVAL;
-  if (calls.empty()) thread.answer_as_made(result);
+  if (calls.empty()) thread.answer(result);
   for (const Call& call : calls) {
     // SIGKILL acts even on a stopped thread, so the kernel only checks the call.
     const Call made = is_modelled ? call.with(signal_index, 0) : call;

@@ -109,21 +109,22 @@ std::int64_t arm_module(Thread& thread, const Sample& sample, const Module& modu
 
 void arm_sample(Program& program, Thread& thread, SitePlan& plan) {
   Breakpoints& breakpoints = *thread.breakpoints;
-  const bool is_threaded = thread.breakpoints.use_count() > 1;
-  if (breakpoints.wave == plan.wave().key() && (breakpoints.was_threaded || !is_threaded)) return;
-  if (plan.steps_left() <= 0) return;
+  const std::int64_t threads = thread.breakpoints.use_count();
+  const bool is_threaded = threads > 1;
+  const bool has_sample =
+      breakpoints.wave == plan.wave().key() && (breakpoints.threads > 1 || !is_threaded);
+  // A runtime generates its first code while it starts its threads.
+  if ((has_sample && threads < 2 * breakpoints.threads) || plan.steps_left() <= 0) return;
   breakpoints.wave = plan.wave().key();
-  breakpoints.was_threaded = is_threaded;
+  breakpoints.threads = threads;
   breakpoints.mappings = read_mappings(thread.tid());
   std::erase_if(breakpoints.mappings, [&](const Mapping& one) {
     return one.start + kPageBytes - thread.vdso <= 2 * kPageBytes;  // the clock is ours
   });
   plan.charge(kStepsOfMappings);
-  breakpoints.has_generated_code = std::ranges::any_of(breakpoints.mappings, [](const auto& one) {
-    return one.has_right('x') && (one.name.empty() || one.has_right('s'));
-  });
+  breakpoints.generated.take_from(breakpoints.mappings);
   const auto is_shared = [](const auto& one) { return one.has_right('s') && one.has_right('w'); };
-  if (!is_threaded && std::ranges::none_of(breakpoints.mappings, is_shared)) return;
+  if (has_sample || (!is_threaded && std::ranges::none_of(breakpoints.mappings, is_shared))) return;
   program.children.do_aside([&] {
     std::vector<Module> modules;
     for (const Mapping& code : breakpoints.mappings) {

@@ -1,238 +1,239 @@
 // Invariants:
-// - No instruction that reads or writes the flags as a whole runs with the trap flag. That includes
-//   `syscall`, so no clone and no signal frame inherits the flag.
-// - A Stepper exists whenever a trap can occur, but not during a system call, which may read or
-//   change the program's treatment of SIGTRAP.
-// - Breakpoints are those of the processor, so the program's code does not change.
+// - No system call, and no instruction that shows the flags, runs with the trap flag. So no clone
+//   and no signal frame inherits it.
+// - A leap costs nothing when it goes on after a stop that is no site, such as a lookup.
 
 #include "sim/linux/threads/walker.h"
 
 #include <sys/ptrace.h>
 #include <sys/wait.h>
 
-#include <cerrno>
+#include <algorithm>
+#include <array>
 #include <csignal>
 #include <cstddef>
-#include <string>
+#include <cstdint>
+#include <optional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "nodes/base/hash.h"
+#include "sim/linux/debug/symbols/instructions.h"
 #include "sim/linux/supervisor/machine_probe.h"
 #include "sim/linux/threads/cycle.h"
+#include "sim/linux/threads/program.h"
 #include "sim/linux/threads/spin.h"
 
 namespace plumbline::supervisor {
 namespace {
 
-constexpr int kStepsOfBreakpoint = 2;  // to set and to clear one
-constexpr Word kEndOfUserSpace = (Word{1} << 47) - kPageBytes;
+constexpr std::int64_t kStepsOfLeap = 3;
+// The start of a runtime may have used up the budget before the threads of a test begin.
+constexpr std::int64_t kOverdraft = 6'000;
+// A thread of a test may be so short that its first walk can follow all of it. The next few walks
+// are each half as long and half as likely.
+constexpr std::int64_t kStepsOfFirstWalk = 3'072;
+constexpr int kHalvingsMax = 4;
+constexpr int kCallsOfLeap = 48;
+constexpr Word kFramesInReach = 2 * kPageBytes;
 
-struct Instruction {
-  enum Kind {
-    kPlain,
-    kSystemCall,
-    kCall,
-    kEndOfLoop,  // a conditional jump backwards
-    // It must run without the trap flag: pushf and popf, and a string instruction with `rep`, of
-    // which a single step makes only as many rounds as the processor likes.
-    kNeedsLeap,
-    kUnknown,  // iret, int1, or the last bytes of a mapping
-  };
-  Kind kind = kPlain;
-  int size = 0;  // only of kEndOfLoop and kNeedsLeap
-};
-
-Instruction next_instruction(const Tracee& thread) {
-  errno = 0;
-  Word bytes = ::ptrace(PTRACE_PEEKTEXT, thread.tid(), thread.registers().rip, 0);
-  if (errno != 0) return {Instruction::kUnknown};
-  const auto byte = [&](int index) { return static_cast<unsigned char>(bytes >> 8 * index); };
-  constexpr std::string_view kPrefixes = "\x26\x2e\x36\x3e\x64\x65\x66\x67\xf0\xf2\xf3";
-  int size = 1;
-  bool repeats = false;
-  for (; byte(0) >> 4 == 4 || kPrefixes.find(static_cast<char>(byte(0))) != kPrefixes.npos;
-       bytes >>= 8, ++size)
-    repeats = repeats || byte(0) >= 0xf2;
-  const int code = byte(0);
-  if (code == 0x0f && byte(1) == 0x05) return {Instruction::kSystemCall};
-  if (code == 0xe8 || (code == 0xff && (byte(1) >> 3 & 7) == 2)) return {Instruction::kCall};
-  if (code >> 4 == 7 && byte(1) >= 0x80) return {Instruction::kEndOfLoop, size + 1};
-  if (code == 0x0f && byte(1) >> 4 == 8 && byte(5) >= 0x80)
-    return {Instruction::kEndOfLoop, size + 5};
-  if (code == 0x9c || code == 0x9d || (repeats && code >= 0xa4 && code <= 0xaf))
-    return {Instruction::kNeedsLeap, size};
-  return {code == 0xcf || code == 0xf1 ? Instruction::kUnknown : Instruction::kPlain};
+int code_of_trap(const Tracee& thread, int status) {
+  siginfo_t info{};
+  if (status == W_STOPCODE(SIGTRAP)) ::ptrace(PTRACE_GETSIGINFO, thread.tid(), 0, &info);
+  return info.si_code;
 }
 
-// Each function that moves the thread returns false if the walk has ended early.
+bool is_after_branch(const Tracee& thread, Word address) {
+  const Word word = ::ptrace(PTRACE_PEEKTEXT, thread.tid(), address - sizeof(Word), 0);
+  for (std::string_view code(reinterpret_cast<const char*>(&word), sizeof word); !code.empty();
+       code.remove_prefix(1)) {
+    const std::optional<symbols::Instruction> one = symbols::decode_instruction(code);
+    if (one && one->is_branch && one->size == code.size()) return true;
+  }
+  return false;
+}
+
+// The innermost return address in generated code, or 0. Unless it is at the top of the stack, it
+// may be left from an earlier call. A leap there is then in vain.
+Word return_to_generated_code(const Thread& thread) try {
+  const Word top = thread.registers().rsp / sizeof(Word) * sizeof(Word);
+  for (Word at = top; at < top + kFramesInReach; at += kPageBytes - at % kPageBytes) {
+    std::array<Word, kPageBytes / sizeof(Word)> words{};
+    thread.read(at, words.data(), kPageBytes - at % kPageBytes);
+    for (const Word word : words) {
+      if (thread.breakpoints->generated.contains(word) && is_after_branch(thread, word))
+        return word;
+    }
+  }
+  return 0;
+} catch (const BadAddress&) {
+  return 0;
+}
+
+// With the address 0, it clears the breakpoint.
+void set_breakpoint_of_processor(const Tracee& thread, Word address) {
+  const auto set = [&](int number, Word value) {
+    const std::size_t offset = offsetof(user, u_debugreg) + number * sizeof(Word);
+    return ::ptrace(PTRACE_POKEUSER, thread.tid(), offset, value) == 0;
+  };
+  if (address == 0) return static_cast<void>(set(7, 0));
+  if (!set(0, address) || !set(7, 1))
+    throw cannot_preempt("breakpoints of the processor", kRemedyForBreakpoints);
+}
+
+// A function that moves the thread returns false at the end of the thread's turn.
 class Walker {
  public:
-  Walker(Program& program, Thread& thread, std::set<Word>& vain_leaps)
-      : program_(program), thread_(thread), vain_leaps_(vain_leaps) {}
+  Walker(Program& program, Thread& thread, SitePlan& plan)
+      : program_(program), thread_(thread), plan_(plan) {}
 
-  WalkEnd take(const Walk& walk) {
-    if (program_.strace) program_.strace->switch_to(thread_.id);
-    bool goes_on = finish_call() && run_laps(walk.laps());
-    // The library of the clock takes the page for its own while it runs.
-    for (int i = 0; goes_on && (i < walk.moves() || is_in_vdso()); ++i)
-      goes_on = move(walk.leaps(i));
-    return end_;
+  WalkEnd take() {
+    for (bool has_moved = false; walk_.steps > 0 && plan_.steps_left() > -kOverdraft;
+         has_moved = true) {
+      if (!(walk_.target != 0 ? leap() : move(has_moved))) return end_;
+    }
+    walk_ = {};
+    stepper_.reset();
+    return {run_to_next_stop(program_, thread_, 0)};
   }
 
  private:
-  bool is_in_vdso() const { return thread_.registers().rip - thread_.vdso < kPageBytes; }
-
-  bool run_laps(int laps) {
-    const Word start = thread_.registers().rip;
-    bool goes_on = true;
-    for (int i = 0; goes_on && i < laps && !is_in_vdso(); ++i) {
-      goes_on = move(/*leaps=*/false);
-      if (goes_on && thread_.registers().rip != start && set_breakpoint(start))
-        goes_on = run_to(start);
-    }
-    return goes_on;
+  void pay(std::int64_t steps) {
+    walk_.steps -= steps;
+    plan_.charge(steps);
   }
 
-  bool move(bool leaps) {
-    const Instruction instruction = next_instruction(thread_);
-    const Word next = thread_.registers().rip + instruction.size;
-    switch (instruction.kind) {
-      case Instruction::kPlain: return step();
-      case Instruction::kSystemCall: return run_to(0);
-      case Instruction::kCall: return step() && (!leaps || !aim_at(return_address()) || leap());
-      case Instruction::kEndOfLoop: return leaps && aim_at(next) ? leap() : step();
-      case Instruction::kNeedsLeap:
-        if (set_breakpoint(next)) return run_to(next);
-        break;
-      case Instruction::kUnknown: break;
-    }
-    return give_up();
-  }
-
-  bool step() {
-    while (!stepper_->advance(1)) {
-      const int status = *std::exchange(stepper_->stop, {});
-      // The first step after a system call may report only the end of that call.
-      if (count_stop(status) != TRAP_BRKPT) return stop(status);
-    }
-    ++end_.steps;
+  // Without a target, the walk ends.
+  bool aim_at(Word target, int calls = 0) {
+    walk_.target = target;
+    walk_.calls = calls;
+    if (target == 0) walk_.steps = 0;
     return true;
   }
 
-  Word return_address() const {
-    return ::ptrace(PTRACE_PEEKDATA, thread_.tid(), thread_.registers().rsp, 0);
+  bool move(bool may_switch) {
+    const user_regs_struct& registers = thread_.registers();
+    if (!generated_.contains(registers.rip))
+      return aim_at(return_to_generated_code(thread_), kCallsOfLeap);
+    const Code code = code_at(thread_);
+    const std::optional<Operands> operands = operands_of(code, registers);
+    // Processors differ in how much of a repeated instruction is one step.
+    if (!operands || operands->is_repeated) {
+      const auto next =
+          symbols::decode_instruction({reinterpret_cast<const char*>(&code), sizeof code});
+      return aim_at(next ? registers.rip + next->size : 0);
+    }
+    const bool is_site = std::ranges::any_of(operands->data, [&](const MemoryRange& range) {
+      return range.address - registers.rsp + kPageBytes >= 2 * kPageBytes;
+    });
+    if (may_switch && is_site) end_.change = visit(registers.rip);
+    return !end_.change && step();
   }
 
-  // For a leap that the walk can do without.
-  bool aim_at(Word address) {
-    target_ = address;
-    return !vain_leaps_.contains(address) && set_breakpoint(address);
+  std::optional<SitePlan::Switch> visit(Word site) {
+    const std::int64_t visit = walk_.visits[site]++;
+    // Most walks begin in the same few stubs, but pass those only once.
+    if (visit == 1) generated_.count_walk_at(site);
+    const Wave& wave = plan_.wave();
+    const std::uint64_t key = combine(combine(walk_.key, site), visit);
+    // A walk meets many more sites than a sample has, so it passes most of them.
+    const std::uint64_t one_in = wave.strategy() == Wave::Strategy::kDelay
+                                     ? 16 << wave.draw("share of walks", 3)
+                                 : wave.strategy() == Wave::Strategy::kWalk ? 4
+                                                                            : 1;
+    return wave.draw("is site", one_in, key) == 0 ? plan_.visit(wave, key, 0) : std::nullopt;
   }
+
+  bool step() {
+    if (!stepper_) stepper_.emplace(thread_);
+    pay(1);
+    while (!stepper_->advance(1)) {
+      end_.stop = std::exchange(stepper_->stop, {});
+      if (!end_.stop) return aim_at(0);
+      // The first step after a system call may report only the end of that call.
+      if (code_of_trap(thread_, *end_.stop) != TRAP_BRKPT) return false;
+    }
+    end_.stop.reset();
+    return true;
+  }
+
   bool leap() {
-    const bool has_arrived = run_to(target_);
-    if (!has_arrived) vain_leaps_.insert(target_);
-    return has_arrived;
-  }
-
-  bool set_debug_register(int number, Word value) const {
-    const std::size_t offset = offsetof(user, u_debugreg) + number * sizeof(Word);
-    return ::ptrace(PTRACE_POKEUSER, thread_.tid(), offset, value) == 0;
-  }
-
-  bool set_breakpoint(Word address) {
-    end_.steps += kStepsOfBreakpoint;
-    if (address == 0 || address >= kEndOfUserSpace) return false;
-    if (set_debug_register(0, address) && set_debug_register(7, 1)) return true;
-    throw cannot_preempt("breakpoints of the processor", kRemedyForBreakpoints);
-  }
-
-  // Runs freely to the breakpoint, and clears it. The address 0 stands for the end of the next
-  // system call.
-  bool run_to(Word breakpoint) {
-    bool goes_on = true;
-    for (bool has_arrived = false; goes_on && !has_arrived;) {
-      thread_.stops_at_all_calls = true;
-      const std::optional<int> status = run_to_next_stop(program_, thread_, 0);
-      thread_.stops_at_all_calls = false;
-      const int cause = status ? count_stop(*status) : 0;
-      if (cause == kAtCall) {
-        goes_on = make_call();
-        has_arrived = breakpoint == 0 && !thread_.will_repeat_call();
-      } else if (cause == kAtBreakpoint) {
-        has_arrived = true;
-      } else {
-        goes_on = stop(status);
-      }
+    stepper_.reset();  // the program may look at its treatment of SIGTRAP
+    set_breakpoint_of_processor(thread_, walk_.target);
+    const std::optional<int> stop = run_to_next_stop(program_, thread_, 0);
+    set_breakpoint_of_processor(thread_, 0);
+    if (stop != W_STOPCODE(SIGTRAP) || thread_.registers().rip != walk_.target ||
+        code_of_trap(thread_, *stop) == SI_KERNEL) {
+      end_.stop = stop;
+      return false;
     }
-    if (breakpoint != 0) set_debug_register(7, 0);
-    return goes_on;
-  }
-
-  // REQUIRES: the thread has stopped before a call, ahead of the filter.
-  bool make_call() {
-    stepper_.reset();
-    const int status = thread_.run_to_result();
-    const bool has_returned = count_stop(status) == kAtCall;
-    // With --strace, the filter also stops the calls that would otherwise pass.
-    const bool passes = thread_.is_before_call() &&
-                        (program_.strace ? program_.strace->begin_call(thread_.id, thread_)
-                                         : thread_.is_before_watched_call());
-    return has_returned || passes ? finish_call() : stop(status);
-  }
-
-  // Makes the call that the filter has stopped, unless it has a result already.
-  bool finish_call() {
-    if (thread_.is_before_call() || thread_.is_answered_as_made()) {
-      const int status = thread_.run_to_result();
-      if (!WIFSTOPPED(status) || status >> 16 != 0) return stop(status);
+    undo_trap(program_, thread_, /*is_of_go=*/false);
+    pay(kStepsOfLeap);
+    if (walk_.laps == 0) {
+      walk_.target = 0;
+    } else {
+      --walk_.laps;
     }
-    if (program_.strace) program_.strace->take_result(thread_.id, thread_, 0);
-    return stepper_.emplace(thread_).advance(0) || give_up();
-  }
-
-  // Returns the si_code of a stop by SIGTRAP, and otherwise 0. The program's own have other codes.
-  int count_stop(int status) {
-    ++end_.steps;
-    siginfo_t info{};
-    if (WIFSTOPPED(status) && status >> 8 == SIGTRAP)
-      ::ptrace(PTRACE_GETSIGINFO, thread_.tid(), 0, &info);
-    return info.si_code;
-  }
-  static constexpr int kAtCall = SIGTRAP;  // the code before and after a system call
-  static constexpr int kAtBreakpoint = 4;  // TRAP_HWBKPT, which glibc 2.28 lacks
-
-  bool give_up() {
-    end_.kind = WalkEnd::kGaveUp;
-    return false;
-  }
-  bool stop(std::optional<int> status) {
-    end_.kind = WalkEnd::kStopped;
-    end_.stop = status;
-    return false;
+    return true;
   }
 
   Program& program_;
   Thread& thread_;
-  std::set<Word>& vain_leaps_;
+  SitePlan& plan_;
+  Walk& walk_ = thread_.walk;
+  GeneratedCode& generated_ = thread_.breakpoints->generated;
   std::optional<Stepper> stepper_;
-  Word target_ = 0;
   WalkEnd end_;
 };
 
 }  // namespace
 
-Stopped cannot_preempt(const std::string& lack, const std::string& remedy) {
-  return {"cannot-trace", "the fault preempt needs " + lack + ", which this machine lacks; " +
-                              remedy + ", or name other faults with --faults"};
+// V8 maps its interpreter from its file into the middle of its generated code.
+void GeneratedCode::take_from(const std::vector<Mapping>& all) {
+  const auto is_generated = [](const Mapping& one) {
+    return one.has_right('x') && (one.name.empty() || one.has_right('s'));
+  };
+  mappings_.clear();
+  for (const Mapping& one : all) {
+    const bool goes_on = !mappings_.empty() && mappings_.back().end == one.start;
+    if (is_generated(one) || (goes_on && one.has_right('x'))) mappings_.push_back(one);
+  }
 }
 
-// After EINTR, a call such as ppoll has yet to put back the mask that it had replaced.
-bool can_walk(const Thread& thread) {
-  return !thread.will_repeat_call() && static_cast<long>(thread.registers().rax) != -EINTR;
+bool GeneratedCode::contains(Word address) const {
+  const auto found = std::ranges::upper_bound(mappings_, address, {}, &Mapping::end);
+  return found != mappings_.end() && found->start <= address;
 }
 
-WalkEnd take_walk(Program& program, Thread& thread, const Walk& walk, std::set<Word>& vain_leaps) {
-  return Walker(program, thread, vain_leaps).take(walk);
+void plan_walk(Thread& thread, SitePlan& plan, std::uint64_t site, std::int64_t visit) {
+  Walk& walk = thread.walk;
+  if (walk.steps > 0 && walk.target != 0 && walk.calls-- > 0) return plan.charge(1);
+  walk = {};
+  const Wave& wave = plan.wave();
+  const std::uint64_t key = combine(site, visit);
+  const Word busiest = thread.breakpoints->generated.busiest();
+  // Short walks find the busiest site, which is the only way into generated code for a new thread.
+  const int halvings = busiest == 0 ? kHalvingsMax : std::min(thread.walks, kHalvingsMax);
+  const std::int64_t one_in = (1 + visit) << (busiest == 0 ? 0 : halvings);
+  if (halvings > 0 && wave.draw("walks", one_in, key) != 0) return;
+  const bool aims_at_busiest = busiest != 0 && (halvings == 0 || wave.draw("aim", 2, key) == 0);
+  const Word target = aims_at_busiest ? busiest : return_to_generated_code(thread);
+  if (target == 0) return;
+  thread.walks = halvings + 1;
+  plan.charge(1);
+  walk = {.key = halvings == 0 ? mix(thread.id) : key,
+          .steps = kStepsOfFirstWalk >> halvings << wave.draw("steps", 2, key),
+          .target = target,
+          .calls = halvings == 0 ? kCallsOfLeap : 0};
+  if (halvings > 0) walk.steps = std::min(walk.steps, plan.steps_left() / 4);
+  // Laps get far into the work of a server.
+  if (aims_at_busiest && halvings == kHalvingsMax && walk.steps > 0)
+    walk.laps = static_cast<std::int64_t>(wave.draw("laps", 1 + walk.steps / 4, key));
+}
+
+WalkEnd take_walk(Program& program, Thread& thread, SitePlan& plan) {
+  return Walker(program, thread, plan).take();
 }
 
 }  // namespace plumbline::supervisor

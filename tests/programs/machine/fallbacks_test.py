@@ -169,7 +169,12 @@ check() { touch "$HERE/state" 2>&- || true
 
 class Preemption(Case):
     THREAD = "import _thread, time; _thread.start_new_thread(time.sleep, (1000,))"
-    GENERATED_CODE = "import mmap; code = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, 7); "
+    # The thread calls its argument with 10,000, again and again.
+    GENERATED_CODE = (
+        "import _thread, ctypes as c, mmap; code = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, 7); "
+        "code.write(bytes.fromhex('53 4889fb bf10270000 ffd3 ebf7')); "
+        "run = c.CFUNCTYPE(None, c.c_void_p)(c.addressof(c.c_char.from_buffer(code))); "
+        "_thread.start_new_thread(run, (c.CDLL(None).usleep,))")
     PTRACE_POKEUSER = 6
 
     def test_the_default_faults_are_not_reduced_without_fixed_addresses(self):
@@ -186,7 +191,7 @@ class Preemption(Case):
         under = forbidding("ptrace", self.PTRACE_POKEUSER)
         self.node(self.THREAD)
         self.sim(*ECHO, "--faults=preempt", under=under)
-        self.node(self.GENERATED_CODE + self.THREAD)
+        self.node(self.GENERATED_CODE)
         self.assertIn("preempt needs breakpoints",
                       self.sim(*ECHO, "--faults=preempt", code=USAGE, under=under))
         self.assertIn("lacks breakpoints", self.plumbline("doctor", "--server", under=under))

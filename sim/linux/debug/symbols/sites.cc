@@ -219,9 +219,11 @@ bool is_build_tool(std::string_view name) {
 
 bool is_runtime_module(std::string_view name) {
   return is_build_tool(name) ||
-         starts_with_any(name, {"ld-", "libc.", "libc-", "libm.", "libdl.", "librt.", "libpthread",
-                                "libgcc_s.", "libstdc++.", "libc++", "libstd-", "libasan.",
-                                "libtsan.", "libubsan.", "libjemalloc.", "libtcmalloc", "libjvm."});
+         starts_with_any(
+             name, {"ld-",        "libc.",     "libc-",        "libm.",       "libdl.",  "librt.",
+                    "libpthread", "libgcc_s.", "libstdc++.",   "libc++",      "libstd-", "libasan.",
+                    "libtsan.",   "libubsan.", "libjemalloc.", "libtcmalloc", "libjvm.", "libjava.",
+                    "libjimage.", "libjli.",   "libjsvml."});
 }
 
 // The note with its build id is in the first pages.

@@ -49,34 +49,38 @@ class Conformance(Supervised):
         refused = sum(map(bool, cases.values()))
         print(f"{len(cases) - refused} cases must be equal, and {refused} refused")
 
-    def preempted(self, name, seed, **more):
-        """Each new order has a new budget, and begins a walk at the first visit of each site."""
-        node = self.start([given.cases, name], {"seed": seed, "timed": True, **more}, seconds=0)
+    def preempted(self, command, seed, **more):
+        """Each new order has a new budget and a new wave."""
+        node = self.start(command, {"seed": seed, "timed": True, **more}, seconds=0)
         seeds = itertools.count(seed << 20)
         node.run(members=lambda: {"preempt": [next(seeds), 1_000_000, 0]})
         return node
 
-    def compare_preempted(self, name, seed):
+    def compare_preempted(self, name, is_generated, seed):
         """Returns whether the seed has preempted the case in its own code."""
-        node = self.preempted(name, seed)
+        command = ["/usr/bin/env", "AS_GENERATED_CODE=1"] * is_generated + [given.cases, name]
+        node = self.preempted(command, seed)
         self.assertEqual((node.lines, node.last.get("text"), node.log()),
                          (self.natively(name), EXITED, ""), f"seed {seed}")
-        modules = {place.partition("+")[0] for _, _, _, place, _ in node.preemptions}
-        self.assertFalse([one for one in modules if re.search("^0x|clock", one)], "the vDSO")
-        self.assertEqual(self.preempted(name, seed, strace=True).preemptions, node.preemptions,
+        places = {place for _, _, _, place, _ in node.preemptions}
+        self.assertLessEqual(sum(bool(re.search("^0x7f{3}|clock", one)) for one in places), 1,
+                             "the only site of the vDSO is the return from its system call")
+        self.assertEqual(self.preempted(command, seed, strace=True).preemptions, node.preemptions,
                          f"seed {seed}")
-        return given.cases.name in modules
+        return any(one.startswith("0x" if is_generated else given.cases.name) for one in places)
 
-    def test_single_steps_change_nothing_and_repeat(self):
-        """Most instructions of some cases are libc's, so a seed may preempt only there. Which
-        seeds do depends on the addresses of the build. A case then gets further seeds."""
+    def test_breakpoints_and_single_steps_change_nothing_and_repeat(self):
+        """A seed may preempt a case only after its calls. Which seeds do depends on the addresses
+        of the build. The case then gets further seeds."""
         names = [line[:-1] for line in self.natively() if line.startswith("stepped_")]
         self.assertTrue(names)
-        for name, first in itertools.product(names, range(0, SEEDS // 3 * TRIES, TRIES)):
-            with self.subTest(name):
+        for name, is_generated, first in itertools.product(names, (False, True),
+                                                           range(0, SEEDS // 3 * TRIES, TRIES)):
+            with self.subTest(name, is_generated=is_generated):
                 seeds = range(first, first + TRIES)
-                self.assertTrue(any(self.compare_preempted(name, seed) for seed in seeds),
-                                f"none of {seeds} has preempted the case's own code")
+                self.assertTrue(
+                    any(self.compare_preempted(name, is_generated, seed) for seed in seeds),
+                    f"none of {seeds} has preempted the case's own code")
 
 
 main("supervise", "cases")

@@ -1,8 +1,10 @@
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 
 #include "tests/sim/linux/supervisor/conformance/case.h"
@@ -97,9 +99,23 @@ const char* text_of(const char* format, int id) {
   return bytes;
 }
 
+// The linker defines both.
+extern "C" char __executable_start, etext;  // NOLINT(bugprone-reserved-identifier)
+
+// Puts a copy without a file in the place of this program's code.
+static void become_generated_code() {
+  const size_t size = &etext - &__executable_start;
+  void* const copy =
+      mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  memcpy(copy, &__executable_start, size);
+  mprotect(copy, size, PROT_READ | PROT_EXEC);
+  mremap(copy, size, size, MREMAP_MAYMOVE | MREMAP_FIXED, &__executable_start);
+}
+
 // Runs the case that the argument names, or lists those for a node or for --hosts with their
 // refusals.
 int main(int argc, char** argv) {
+  if (getenv("AS_GENERATED_CODE") != nullptr) become_generated_code();
   if (argc > 1) getchar();  // like a node, whose start ends when it reads init
   for (const Case* one = cases; one != nullptr; one = one->next) {
     const bool is_for_hosts = one->needs_host || *one->refusal == 0;

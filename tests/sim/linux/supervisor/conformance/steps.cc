@@ -1,5 +1,6 @@
 // What a program could notice of single steps and breakpoints. conformance_test.py also runs each
-// case whose name begins with "stepped_" with a new wave, and a walk, after almost each call.
+// case whose name begins with "stepped_" with a new wave after almost each call: once as it is, and
+// once as generated code.
 
 #include <cpuid.h>
 #include <sys/mman.h>
@@ -18,10 +19,8 @@ constexpr long kTrapFlag = 0x100;
 constexpr int kRounds = 40;
 volatile long seen = 0;
 
-// A lone thread is never preempted, and only a process with generated code has walks. Each round
-// begins at a call that stops.
+// A lone thread is never preempted. Each round begins at a call that stops.
 void in_rounds(Body body) {
-  mmap(nullptr, 4096, PROT_READ | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   in_thread([] {
     sigset_t all{};
     sigfillset(&all);
@@ -109,6 +108,7 @@ CASE(stepped_faults_reach_their_handler) {
 CASE(stepped_program_keeps_its_own_traps) {
   on_signal(SIGTRAP, count_with_flags);
   in_rounds([] {
+    seen = seen | trap_flag();  // a site, which a walk reaches before the first signal
     asm volatile("int3");
     raise(SIGTRAP);
   });
@@ -195,4 +195,24 @@ CASE(stepped_string_instructions) {
     asm volatile("rep movsb" : "+D"(to), "+S"(from), "+c"(count) : : "memory");
   });
   SHOW(bytes[sizeof bytes - 1]);
+}
+
+// A preemption splits such an instruction into its read and its write.
+CASE(stepped_plain_updates_leave_their_neighbours) {
+  static struct {
+    unsigned char one, two;
+    unsigned short three;
+    unsigned four;
+    unsigned long five, shared;
+  } all;
+  in_rounds([] {
+    const pthread_t other = in_thread([] {
+      asm volatile("incb %0; subl $300, %1; lock incq %2"
+                   : "+m"(all.two), "+m"(all.four), "+m"(all.shared));
+    });
+    asm volatile("addb $3, %0; addw $300, %1; xorq $5, %2; notq %2; lock addq $2, %3"
+                 : "+m"(all.one), "+m"(all.three), "+m"(all.five), "+m"(all.shared));
+    join(other);
+  });
+  SHOW(all.one + all.two + all.three + all.four + all.five + all.shared);
 }

@@ -1,6 +1,9 @@
 """Repeats a function until it succeeds, or in the background."""
 
 import contextlib
+import os
+import subprocess
+import sys
 import threading
 import time
 from concurrent import futures
@@ -45,3 +48,13 @@ def in_background(action, pause=0.01):
         finally:
             ended.set()
             thread.result()
+
+
+@contextlib.contextmanager
+def busy_loop():
+    code = f"import os\nos.nice(19)\nwhile os.getppid() == {os.getpid()}: pass"
+    with subprocess.Popen([sys.executable, "-c", code]) as process:
+        try:
+            yield
+        finally:
+            process.kill()

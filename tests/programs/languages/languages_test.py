@@ -4,7 +4,6 @@ Each message of the nodes has random numbers, times, ids and addresses, and the 
 the messages. Each seed runs once as the machine is, and once beside a busy loop.
 """
 
-import contextlib
 import json
 import os
 import pathlib
@@ -15,18 +14,9 @@ import tempfile
 import unittest
 
 from support.program import given, main
+from support.waiting import busy_loop
 
 NODES = pathlib.Path(__file__).resolve().parent / "nodes"
-
-
-@contextlib.contextmanager
-def busy_loop():
-    code = f"import os\nos.nice(19)\nwhile os.getppid() == {os.getpid()}: pass"
-    with subprocess.Popen([sys.executable, "-c", code]) as process:
-        try:
-            yield
-        finally:
-            process.kill()
 
 
 class Short(unittest.TestCase):

@@ -1,0 +1,5 @@
+add_executable(racy_tests races.cc)
+target_compile_features(racy_tests PRIVATE cxx_std_23)
+target_compile_options(racy_tests PRIVATE -O0 -g)
+target_link_libraries(racy_tests PRIVATE Threads::Threads)
+plumbline_script(races PROGRAMS $<TARGET_FILE:racy_tests> CASES Short Long)

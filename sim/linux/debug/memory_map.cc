@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -9,6 +10,7 @@
 #include <cstdio>
 #include <fstream>
 
+#include "nodes/base/hash.h"
 #include "sim/linux/threads/vdso.h"
 
 namespace plumbline::supervisor {
@@ -49,6 +51,13 @@ std::vector<Mapping> read_list_of_mappings(pid_t thread, const char* file) {
 }
 
 }  // namespace
+
+std::optional<std::uint64_t> version_of_file(const std::string& path) {
+  struct stat file{};
+  if (::stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) return std::nullopt;
+  return combine(combine(combine(mix(file.st_ino), file.st_size), file.st_ctim.tv_sec),
+                 file.st_ctim.tv_nsec);
+}
 
 std::vector<Mapping> read_mappings(pid_t thread) { return read_list_of_mappings(thread, "maps"); }
 

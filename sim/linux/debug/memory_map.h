@@ -3,6 +3,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,10 @@ struct Mapping {
   bool has_right(char right) const { return rights.find(right) != std::string::npos; }
   bool has_file() const { return name.starts_with('/'); }
 };
+
+// Differs after a change of the file. It has no device, because each boot of a host mounts its
+// files anew. Nothing unless the path leads to a regular file.
+std::optional<std::uint64_t> version_of_file(const std::string& path);
 
 // From /proc/PID/maps, which is much faster to read, and lacks the bytes in use.
 std::vector<Mapping> read_mappings(pid_t thread);

@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <cstring>
 #include <map>
+#include <optional>
 #include <tuple>
 
 #include "nodes/base/hash.h"
@@ -30,13 +31,9 @@ constexpr std::string_view kCpuidTrap = "\xcc\xa2";
 constexpr std::string_view kXgetbvTrap = "\xcc\xa3\xd0";
 
 const std::vector<symbols::ProcessorQuery>& queries_in(Program& program, const std::string& path) {
-  // Without the device, because each boot of a host mounts its files anew.
-  using Version = std::tuple<ino_t, off_t, time_t, long>;
-  static std::map<Version, std::vector<symbols::ProcessorQuery>> known;
-  struct stat file{};
-  if (::stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) return known[{}];
-  const auto [entry, is_new] =
-      known.try_emplace({file.st_ino, file.st_size, file.st_ctim.tv_sec, file.st_ctim.tv_nsec});
+  static std::map<std::optional<std::uint64_t>, std::vector<symbols::ProcessorQuery>> known = {
+      {std::nullopt, {}}};
+  const auto [entry, is_new] = known.try_emplace(version_of_file(path));
   auto& queries = entry->second;
   if (!is_new) return queries;
   const Descriptor opened(::open(path.c_str(), O_RDONLY | O_CLOEXEC));

@@ -2,9 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/mman.h>
 #include <sys/ptrace.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,10 +13,12 @@
 #include <cstdint>
 #include <filesystem>
 #include <initializer_list>
+#include <optional>
 #include <string_view>
 #include <system_error>
 
 #include "nodes/base/hash.h"
+#include "sim/linux/debug/symbols/mapped_file.h"
 #include "sim/linux/debug/symbols/own_functions.h"
 #include "sim/linux/debug/symbols/processor_queries.h"
 #include "sim/linux/protocol/sdk_paths.h"
@@ -50,7 +50,8 @@ Owner owner_of(const std::filesystem::path& file) {
   const std::string tool = name.substr(0, name.find_last_not_of("0123456789.-") + 1);
   const bool is_library = name.contains(".so");
   if ((has("/bin/") && kLanguageTools.contains(" " + tool + " ")) || is_in(kSdkFolder) ||
-      symbols::is_runtime_module(name) || name.starts_with("libpython") ||
+      symbols::is_runtime_module(name) || symbols::is_build_tool(path) ||
+      name.starts_with("libpython") ||
       std::ranges::any_of(std::array{"/lib/python", "/node_modules/", "jdk", "/jre", "/jvm/",
                                      "/erts-", "/dotnet/", "/toolchains/", "/pkg/tool/", "/gcc/"},
                           has))
@@ -88,28 +89,21 @@ Table::Module* add_functions(Table& table, std::string_view file) {
 
 // Null if the file cannot be read, or if the table is full.
 Table::Module* open_module_in(Table& table, const std::string& path, const std::string& name) {
-  struct stat status{};
-  if (::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return nullptr;
-  const auto size = static_cast<std::size_t>(status.st_size);
-  // Without the device, because each boot of a host mounts its files anew.
-  const std::uint64_t version = combine(combine(mix(status.st_ino), size),
-                                        combine(status.st_ctim.tv_sec, status.st_ctim.tv_nsec));
-  Table::Module* module = find_module(table, &Table::Module::version, version);
+  const std::optional<std::uint64_t> version = version_of_file(path);
+  if (!version) return nullptr;
+  Table::Module* module = find_module(table, &Table::Module::version, *version);
   if (module != nullptr) return module;
-  const Descriptor opened(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  // libelf may write to its copy.
-  void* const memory = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_PRIVATE, opened.get(), 0);
-  if (memory == MAP_FAILED) return nullptr;
-  const std::string_view file(static_cast<const char*>(memory), size);
+  const symbols::MappedFile mapped(path);
+  const std::string_view file = mapped.bytes();
+  if (file.empty()) return nullptr;
   const std::uint64_t content = hash_bytes(file);  // each seed may copy or build its program
   module = find_module(table, &Table::Module::content, content);
   if (module == nullptr && !table.is_full() && (module = add_functions(table, file)) != nullptr) {
-    module->version = version;
+    module->version = *version;
     module->content = content;
     module->name = table.add_text(name);
     module->is_complete = !table.is_full();
   }
-  ::munmap(memory, size);
   return module;
 }
 

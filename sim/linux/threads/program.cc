@@ -348,8 +348,7 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   if (flags & CLONE_CHILD_SETTID) child.store(call.args[3], id);
   if (flags & CLONE_CHILD_CLEARTID) child.clear_at_exit = call.args[3];
   threads.emplace(id, child);
-  if (calls_until_burst && !is_vfork &&
-      !symbols::is_build_tool(name_of_thread(real_pids.at(thread.process))) &&
+  if (calls_until_burst && !is_vfork && !symbols::is_build_tool(executable_of(thread).native()) &&
       *std::exchange(calls_until_burst, kCallsBetweenBursts) <= 0) {
     is_at_burst = true;
     scheduler.work_until(scheduler.now() + Scheduler::kStepMax);

@@ -1,19 +1,16 @@
 #include "sim/linux/threads/site_sample.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
 
 #include <algorithm>
-#include <cstring>
 #include <map>
-#include <memory>
+#include <optional>
+#include <ranges>
 #include <string_view>
-#include <tuple>
+#include <utility>
 #include <vector>
 
-#include "sim/linux/descriptors/descriptor.h"
+#include "sim/linux/debug/symbols/mapped_file.h"
 
 namespace plumbline::supervisor {
 namespace {
@@ -27,14 +24,11 @@ constexpr std::size_t kFunctionsInRow = 8;
 
 std::string_view name_of_module(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
-// A mapping of the program's own code, with the bytes of its file.
+// A mapping of code, with the bytes of its file.
 struct Module {
-  // Without the device, because each boot of a host mounts its files anew.
-  using Version = std::tuple<ino_t, off_t, time_t, long>;
-
   const symbols::Sites& sites() const {
-    static std::map<Version, symbols::Sites> known;
-    return known.try_emplace(version, file).first->second;
+    static std::map<std::uint64_t, symbols::Sites> known;
+    return known.try_emplace(version, file.bytes()).first->second;
   }
   // Nothing if the site lies in another mapping of the file.
   std::optional<Word> address_of(const symbols::Site& site) const {
@@ -43,32 +37,27 @@ struct Module {
   }
   Word word_of(const symbols::Site& site) const {
     Word word = 0;
-    file.copy(reinterpret_cast<char*>(&word), sizeof word, site.offset / sizeof word * sizeof word);
+    file.bytes().copy(reinterpret_cast<char*>(&word), sizeof word,
+                      site.offset / sizeof word * sizeof word);
     return word;
   }
 
   const Mapping* code;
-  std::shared_ptr<const char> memory;
-  std::string_view file;
-  Version version;
+  std::uint64_t version;
+  symbols::MappedFile file;
 };
 
+bool is_own_code(const Mapping& code) {
+  return code.has_right('x') && code.has_right('p') && code.has_file() &&
+         !symbols::is_runtime_module(name_of_module(code.name)) &&
+         !symbols::is_build_tool(code.name);
+}
+
 std::optional<Module> open_module(const Mapping& code) {
-  if (!code.has_right('x') || !code.has_right('p') || !code.has_file() ||
-      symbols::is_runtime_module(name_of_module(code.name)))
-    return std::nullopt;
-  const Descriptor opened(::open(code.name.c_str(), O_RDONLY | O_CLOEXEC));
-  struct stat file{};
-  if (::fstat(opened.get(), &file) != 0) return std::nullopt;
-  const auto size = static_cast<std::size_t>(file.st_size);
-  // libelf may write to its copy.
-  void* const memory = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_PRIVATE, opened.get(), 0);
-  if (memory == MAP_FAILED) return std::nullopt;
-  const std::string_view bytes(static_cast<const char*>(memory), size);
-  return Module{&code,
-                {bytes.data(), [memory, size](const char*) { ::munmap(memory, size); }},
-                bytes,
-                {file.st_ino, file.st_size, file.st_ctim.tv_sec, file.st_ctim.tv_nsec}};
+  const std::optional<std::uint64_t> version = version_of_file(code.name);
+  if (!version) return std::nullopt;
+  Module module{&code, *version, symbols::MappedFile(code.name)};
+  return module.file.bytes().empty() ? std::nullopt : std::optional(std::move(module));
 }
 
 struct Sample {
@@ -80,7 +69,7 @@ struct Sample {
 std::int64_t arm_function(Thread& thread, const Sample& sample, const Module& module,
                           const symbols::Sites::Function& function) {
   auto cost = static_cast<std::int64_t>(function.size);
-  for (const symbols::Site& site : module.sites().find(module.file, function)) {
+  for (const symbols::Site& site : module.sites().find(module.file.bytes(), function)) {
     const std::optional<Word> address = module.address_of(site);
     if (!address || !sample.wave.has(site.kind, *address, sample.code_bytes)) continue;
     thread.breakpoints->arm(thread, *address, {module.word_of(site), site.kind, sample.wave});
@@ -127,7 +116,7 @@ void arm_sample(Program& program, Thread& thread, SitePlan& plan) {
   if (has_sample || (!is_threaded && std::ranges::none_of(breakpoints.mappings, is_shared))) return;
   program.children.do_aside([&] {
     std::vector<Module> modules;
-    for (const Mapping& code : breakpoints.mappings) {
+    for (const Mapping& code : breakpoints.mappings | std::views::filter(is_own_code)) {
       if (std::optional<Module> one = open_module(code)) modules.push_back(std::move(*one));
     }
     // What a small module leaves of its share goes to the larger ones.
@@ -147,7 +136,7 @@ void arm_spins(Program& program, Thread& thread) {
   const std::vector<Mapping> mappings = read_mappings(thread.tid());
   const auto code = std::ranges::find_if(mappings, [](auto& one) { return one.has_right('x'); });
   const std::optional<Module> module = code != mappings.end() ? open_module(*code) : std::nullopt;
-  if (!module || !symbols::is_program_in_go(module->file)) return;
+  if (!module || !symbols::is_program_in_go(module->file.bytes())) return;
   thread.breakpoints->is_of_go = true;
   program.children.do_aside([&] {
     for (const symbols::Site& site : module->sites().spins()) {

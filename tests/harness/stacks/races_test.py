@@ -94,6 +94,14 @@ class Short(Case):
         for _, _, frames in rows[1:]:
             self.assertIn(line("racy.c", "the update"), frames)
 
+    def test_stacks_keep_no_removed_program_on_the_disk(self):
+        """Otherwise a second run, which names its preemptions, would differ from the first."""
+        self.compile_c()
+        _, run = self.fail_once("cd $TMPDIR; stat -f -c %f .; cp $OLDPWD/racy .; ./racy threads; "
+                                "status=$?; rm racy; stat -f -c %f .; exit $status")
+        before, *_, after = (run / "nodes/n1.log").read_text("utf-8").split()
+        self.assertEqual(before, after)
+
     def test_a_failure_that_needs_no_preemption_has_no_race(self):
         self.compile_c()
         _, run = self.fail_once('./racy threads; test "$(od -An -N1 -tu1 /dev/urandom)" -lt 128')

@@ -11,6 +11,7 @@
 
 #include <array>
 #include <atomic>
+#include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <iostream>
@@ -64,12 +65,13 @@ std::string opposite_orders() {
   return std::to_string((*counter)++);
 }
 
-// Most seeds find this one, because its window follows a system call. Most of it is in the library.
+// Many seeds find this one, because requests meet in it. Most of its window is in the library.
 std::string wide_race() {
-  std::this_thread::yield();
+  constexpr std::chrono::milliseconds kBatch(200);  // whose requests wake together
+  const auto now = std::chrono::steady_clock::now();
+  std::this_thread::sleep_until(now - now.time_since_epoch() % kBatch + kBatch);
   const long id = *counter;
-  std::string text;
-  for (int i = 0; i < 20; ++i) text = std::to_string(id);
+  std::string text = std::to_string(id);
   *counter = id + 1;
   return text;
 }

@@ -81,14 +81,14 @@ class Short(Races):
         self.check_correct_twins(1)
 
     def test_the_race_of_a_node_is_shrunk_to_one_preemption_and_named(self):
-        # The failure of seed 1 needs a second preemption, without which no requests overlap.
         results = self.sim(f"--bin={given.tiny_races} node wide_race wrong", "--faults=preempt",
-                           "--rate=30", "--time=1", seeds="2..301")
+                           "--rate=30", "--time=1", seeds=300)
         self.assertEqual(results[-1]["verdict"], "violation")
         run = self.place.path / "out" / results[-1]["run"]
         self.assertEqual(self.plumbline("shrink", run, "--jobs=1"), 0, self.output)
         place = r"at .*wide_race.*\+0x[0-9a-f]+\)"
         self.assertRegex(self.output, "it preempts " + place)
+        self.assertRegex(self.output, r"(?s)is preempted at.*\| writes .* at\n +\| +wide_race")
         self.assertRegex((run / "shrunk/report.html").read_text("utf-8"), place)
         self.plumbline("replay", run / "shrunk.json")
         self.assertRegex(self.output, r"(?m)^1 preemption " + place)

@@ -2,7 +2,12 @@
 
 #include <elfutils/libdwelf.h>
 #include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -13,13 +18,29 @@
 namespace plumbline::symbols {
 namespace {
 
+// libdw keeps a file open, and a simulated disk frees a removed one only after its last close. That
+// would change the run, so libdw gets a copy of each file that may be on such a disk.
+int copy_if_simulated(int file, off_t size) {
+  struct statfs system{};
+  if (::fstatfs(file, &system) != 0 || (system.f_flags & ST_RDONLY) != 0 ||
+      (system.f_type != TMPFS_MAGIC && system.f_type != OVERLAYFS_SUPER_MAGIC))
+    return file;
+  const int copy = ::memfd_create("module", MFD_CLOEXEC);
+  if (copy < 0) return file;
+  for (off_t done = 0; done < size && ::sendfile(copy, file, &done, size - done) > 0;) {
+  }
+  ::close(file);
+  return copy;
+}
+
 // A program may also map a device, or a file that it has removed.
 int open_regular_file(const char* path, char** opened) {
   struct stat status{};
   if (path[0] != '/' || ::stat(path, &status) != 0 || !S_ISREG(status.st_mode)) return -1;
   const int file = ::open(path, O_RDONLY | O_CLOEXEC);
-  if (file >= 0) *opened = ::strdup(path);
-  return file;
+  if (file < 0) return -1;
+  *opened = ::strdup(path);
+  return copy_if_simulated(file, status.st_size);
 }
 
 int find_module(Dwfl_Module*, void**, const char* name, Dwarf_Addr, char** opened, Elf**) {

@@ -125,8 +125,8 @@ class Sites::Reader {
       if ((type != R_X86_64_JUMP_SLOT && type != R_X86_64_GLOB_DAT) ||
           gelf_getsym(symbols, static_cast<int>(GELF_R_SYM(row.r_info)), &symbol) == nullptr)
         continue;
-      const bool is_sync = is_sync_function(text_at(header.sh_link, symbol.st_name));
-      (is_sync ? sites_.sync_targets_ : sites_.foreign_targets_).insert(row.r_offset);
+      if (is_sync_function(text_at(header.sh_link, symbol.st_name)))
+        sites_.sync_targets_.insert(row.r_offset);
     }
   }
 
@@ -140,10 +140,8 @@ class Sites::Reader {
              jump < at + kStubBytes)
         jump += next->size;
       if (!next || next->base != Instruction::kNextInstruction) continue;
-      for (auto* const targets : {&sites_.sync_targets_, &sites_.foreign_targets_}) {
-        if (targets->contains(target_of(*next, section.header.sh_addr + jump)))
-          targets->insert(section.header.sh_addr + at);
-      }
+      if (sites_.sync_targets_.contains(target_of(*next, section.header.sh_addr + jump)))
+        sites_.sync_targets_.insert(section.header.sh_addr + at);
     }
   }
 
@@ -210,20 +208,20 @@ class Sites::Reader {
   std::vector<Section> stubs_;
 };
 
-bool is_build_tool(std::string_view name) {
+bool is_build_tool(std::string_view path) {
   constexpr std::string_view kTools =
       " go asm cgo compile link vet cargo rustc rustdoc rustup rust-lld ld ld.gold ld.lld lld mold "
       "cmake ctest make ninja ";
-  return kTools.contains(" " + std::string(name) + " ");
+  return (path.contains("/bin/") || path.contains("/pkg/tool/")) &&
+         kTools.contains(" " + std::string(path.substr(path.rfind('/') + 1)) + " ");
 }
 
 bool is_runtime_module(std::string_view name) {
-  return is_build_tool(name) ||
-         starts_with_any(
-             name, {"ld-",        "libc.",     "libc-",        "libm.",       "libdl.",  "librt.",
-                    "libpthread", "libgcc_s.", "libstdc++.",   "libc++",      "libstd-", "libasan.",
-                    "libtsan.",   "libubsan.", "libjemalloc.", "libtcmalloc", "libjvm.", "libjava.",
-                    "libjimage.", "libjli.",   "libjsvml."});
+  return starts_with_any(
+      name, {"ld-",        "libc.",     "libc-",        "libm.",       "libdl.",  "librt.",
+             "libpthread", "libgcc_s.", "libstdc++.",   "libc++",      "libstd-", "libasan.",
+             "libtsan.",   "libubsan.", "libjemalloc.", "libtcmalloc", "libjvm.", "libjava.",
+             "libjimage.", "libjli.",   "libjsvml."});
 }
 
 // The note with its build id is in the first pages.
@@ -246,7 +244,7 @@ std::vector<Site> Sites::find(std::string_view file, const Function& function) c
         next->base != Instruction::kNoMemory && next->base != kRsp && next->base != own_base;
     if (next->is_atomic || (has_target && sync_targets_.contains(target))) {
       found.push_back({function.offset + at, Site::Kind::kSync});
-    } else if (uses_memory || (has_target && foreign_targets_.contains(target))) {
+    } else if (uses_memory || (has_target && target - function.address >= function.size)) {
       found.push_back({function.offset + at, Site::Kind::kMemory});
     }
     at += next->size;

@@ -12,7 +12,7 @@ namespace plumbline::symbols {
 struct Site {
   enum class Kind : std::uint8_t {
     kSync,    // an atomic one, or a call for a lock, a channel or a condition variable
-    kMemory,  // it uses other memory than the stack, or calls a function of another module
+    kMemory,  // it uses other memory than the stack, or calls any other function
     kSpin,    // the runtime of Go loops there without a system call, and waits for another thread
   };
   std::uint64_t offset = 0;  // in the file
@@ -22,8 +22,8 @@ struct Site {
 // Whether a file with this name is a library of a language, whose locks are taken to be right.
 bool is_runtime_module(std::string_view name);
 
-// Whether a program with this name only builds or starts tests. Its races are not the user's.
-bool is_build_tool(std::string_view name);
+// Whether the program at this path only builds or starts tests. Its races are not the user's.
+bool is_build_tool(std::string_view path);
 
 // Without reading its tables.
 bool is_program_in_go(std::string_view file);
@@ -63,9 +63,9 @@ class Sites {
   std::vector<Function> functions_;
   std::uint64_t code_bytes_ = 0;
   std::vector<Site> spins_;
-  // The addresses of functions, of their stubs, and of the words that point to them.
+  // The addresses of functions that synchronize, of their stubs, and of the words that point to
+  // them.
   std::set<std::uint64_t> sync_targets_;
-  std::set<std::uint64_t> foreign_targets_;
 };
 
 }  // namespace plumbline::symbols

@@ -78,6 +78,12 @@ TEST(Sites, WithoutAFramePointerRbpLeadsToData) { EXPECT_EQ(kinds_in_function(2)
 
 TEST(Sites, AFunctionWithDataHasNone) { EXPECT_EQ(kinds_in_function(3), ""); }
 
+TEST(Sites, AProgramOfTheUserMayHaveTheNameOfABuildTool) {
+  EXPECT_TRUE(is_build_tool("/usr/lib/go/bin/go"));
+  EXPECT_TRUE(is_build_tool("/usr/lib/go/pkg/tool/linux_amd64/link"));
+  EXPECT_FALSE(is_build_tool("/src/build/go"));
+}
+
 TEST(Sites, OtherFilesHaveNoFunctions) {
   EXPECT_TRUE(Sites("#!/bin/sh\n").functions().empty());
   EXPECT_TRUE(Sites(std::string_view(own_file()).substr(0, 4096)).functions().empty());

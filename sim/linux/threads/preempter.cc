@@ -127,7 +127,7 @@ bool Preempter::visit_breakpoint(Program& program, Thread& thread, Word address)
     return true;
   }
   const std::optional<SitePlan::Switch> change =
-      plan_.is_on() ? plan_.visit(site.wave, address, site.visits++) : std::nullopt;
+      plan_.is_on() ? plan_.visit(site.wave, address, site.visits++, thread.process) : std::nullopt;
   if (!plan_.is_on() ||
       !plan_.keeps(site.wave, site.kind, address, site.visits, std::ssize(program.threads)))
     breakpoints.remove(thread, address);

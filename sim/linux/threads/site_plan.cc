@@ -129,16 +129,17 @@ std::optional<SitePlan::Switch> SitePlan::unless_spared(std::uint64_t key, Nanos
 }
 
 std::optional<SitePlan::Switch> SitePlan::visit(const Wave& wave, std::uint64_t site,
-                                                std::int64_t visit) {
+                                                std::int64_t visit, int process) {
   PLUMB_ASSERT(is_on());
   if (!wave.switches(site, visit)) return std::nullopt;
   const std::uint64_t key = combine(combine(wave.key(), site), visit);
   const bool is_delay = wave.strategy() == Wave::Strategy::kDelay;
   if (is_delay && wave.draw("is thinned out", thinning(), key) != 0) return std::nullopt;
   charge(is_delay ? kStepsOfHold : 1);
-  if (!is_delay) return unless_spared(key, 0);
+  const std::uint64_t id = combine(key, process);
+  if (!is_delay) return unless_spared(id, 0);
   // Equal holds keep all threads out of a site. Different ones vary the rounds of a loop.
-  return unless_spared(key, take_hold(wave, wave.draw("varies", 3) == 0 ? key : site));
+  return unless_spared(id, take_hold(wave, wave.draw("varies", 3) == 0 ? key : site));
 }
 
 std::optional<SitePlan::Switch> SitePlan::visit_exit(std::uint64_t thread) {

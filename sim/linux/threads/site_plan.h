@@ -72,8 +72,10 @@ class SitePlan {
   // to the others.
   bool keeps(const Wave& wave, symbols::Site::Kind kind, std::uint64_t site, std::int64_t visits,
              std::int64_t threads) const;
-  // What happens to a thread at that site. The visits count from 0.
-  std::optional<Switch> visit(const Wave& wave, std::uint64_t site, std::int64_t visit);
+  // What happens to a thread at that site. The visits count from 0, and each process counts its
+  // own.
+  std::optional<Switch> visit(const Wave& wave, std::uint64_t site, std::int64_t visit,
+                              int process = 0);
   // The same for a thread that is about to end its process.
   std::optional<Switch> visit_exit(std::uint64_t thread);
 

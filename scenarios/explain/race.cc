@@ -13,6 +13,7 @@
 #include "nodes/base/parse_number.h"
 #include "reports/json_fields.h"
 #include "reports/run/trace_reader.h"
+#include "scenarios/campaign/futures.h"
 #include "scenarios/campaign/run_outcome.h"
 #include "scenarios/explain/shrink.h"
 #include "scenarios/run/temporary_folder.h"

@@ -120,7 +120,7 @@ std::optional<Word> call_function(Program& program, Thread& thread, std::string_
 // Py_FatalError() prints all threads, and needs no lock. It never gets as far as to abort.
 void dump_python(Program& program, Thread& thread) {
   const Word message = thread.registers().rsp - kStackInUse - kPageBytes;
-  thread.write(message, {"", 1});
+  thread.write(message, std::string(1, '\0'));
   call_function(program, thread, "Py_FatalError", {message});
 }
 

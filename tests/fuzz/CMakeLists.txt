@@ -38,7 +38,8 @@ if(TARGET network_http2)
   plumbline_fuzzer(sites SOURCES sites.cc ../../sim/linux/debug/symbols/sites.cc
     ../../sim/linux/debug/symbols/go_table.cc ../../sim/linux/debug/symbols/instructions.cc
     ../../sim/linux/debug/symbols/own_functions.cc ../../sim/linux/debug/symbols/source_lines.cc
-    DEPS sim_frames fmt::fmt dw elf)
+    DEPS sim_frames)
+  target_link_libraries(fuzz_sites PRIVATE fmt::fmt dw elf)
   plumbline_fuzzer(http1 SOURCES http1.cc DEPS network_http1)
   # The codecs are compiled again: as DEPS, nodes_base would slow down every other program.
   set(codecs base64.cc hex.cc percent.cc plain_json.cc quote_json.cc typed_text.cc utf8.cc

@@ -140,7 +140,12 @@ Status complete_entries(std::vector<Entry>& entries, const std::string& folder,
     const Result<images::Image> image = images::open_image(entry.service.image, folder);
     if (!image) return refusal(entry, "image", image.error().detail);
     if (Status completed = complete_container(entry, *image); !completed) return completed;
-    for (HostMount& mount : entry.layout.mounts) locate_source(mount, folder, view);
+    for (HostMount& mount : entry.layout.mounts) {
+      const bool is_volume =
+          mount.kind == HostMount::Kind::kOwn || mount.kind == HostMount::Kind::kShared;
+      if (is_volume) mount.image = image->folder;
+      locate_source(mount, folder, view);
+    }
   }
   keep_volumes_on_disks(entries);
   for (const Entry& entry : entries) {

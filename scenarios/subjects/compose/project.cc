@@ -126,8 +126,9 @@ class ProjectReader {
       attempt(name, [&, &name = name, &service = service] {
         if (member(member(service, "deploy"), "replicas") == 0 || member(service, "scale") == 0)
           return;
-        entries_.push_back({.service = {.name = name, .container = Container{.folder = {}}},
-                            .layout = {.names = {name}}});
+        entries_.push_back(
+            {.service = {.name = name, .container = Container{.folder = {}}},
+             .layout = {.names = {name}, .container = supervisor::ContainerLayout()}});
         names_.push_back(name);
       });
     }

@@ -76,7 +76,7 @@ class Commands::Command : public Process {
       note.parked = find_parked_runtime(link.open, wall_at_start, std::move(start));
     }
     send_note(note);
-    if (!launch_->on_output) close_input();
+    if (!launch_->on_output && !launch_->keeps_input_open) close_input();
   }
 
   // A callback may destroy this object, so its caller shares the Launch.
@@ -180,6 +180,8 @@ void Commands::take(const process_note::Ended& ended) {
   const auto launch = command->launch();
   if (launch->on_crash && !ended.crash.empty())
     launch->on_crash(supervisor::masked_stacks(ended.crash).front());
+  if (launch->on_out_of_memory && ended.bytes_at_kill != 0)
+    launch->on_out_of_memory(ended.bytes_at_kill);
   if (launch->on_end) launch->on_end();
 }
 

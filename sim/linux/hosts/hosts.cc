@@ -38,11 +38,22 @@ constexpr Duration kStepGapMax = seconds(1'000'000);  // after the end of any ru
 constexpr Duration kFirstUseWithin = seconds(1);
 constexpr std::int64_t kServersMax = 253;
 
+void locate_mounts(supervisor::HostLayout& layout, const inputs::FolderView& view) {
+  for (supervisor::HostMount& mount : layout.mounts) {
+    mount.source = view.real_path(mount.source);
+    while (mount.target.size() > 1 && mount.target.ends_with('/')) mount.target.pop_back();
+  }
+}
+
 struct Run : Hosts, std::enable_shared_from_this<Run> {
   Run(sim::Simulation& its_simulation, Options its_options)
       : simulation(its_simulation), options(std::move(its_options)) {}
 
   std::unique_ptr<Host> boot(World& world, std::function<void()> at_first_use) override;
+  void change_layout(NodeId server, supervisor::HostLayout layout) override {
+    locate_mounts(layout, options.view);
+    next_layouts[server] = std::move(layout);
+  }
   std::string root_of(NodeId server) override {
     supervisor.stop_parking();
     return supervisor.root_of(server.value);
@@ -65,6 +76,7 @@ struct Run : Hosts, std::enable_shared_from_this<Run> {
                                                    : SupervisorProcess::Sharing::kNothing};
   bool has_stopped = false;
   std::map<NodeId, Host*> running;
+  std::map<NodeId, supervisor::HostLayout> next_layouts;  // until the supervisor has them
   std::set<std::string> machine_files;
   std::map<std::string, std::uint64_t> output_hashes;
   std::map<NodeId, frames::Stacks> stacks_of_hang;
@@ -93,8 +105,11 @@ class SteppedHost : public Host {
     PLUMB_ASSERT(!run_->running.contains(world.self), "a host boots while it is up");
     run_->running[world.self] = this;
     const std::uint64_t seed = world.random.below(Key("host.seed"), std::uint64_t{1} << 53);
-    send(ToSupervisor::encode(
-        process_note::Start{seed, boot_.first_start.value, run_->options.on_burst != nullptr}));
+    process_note::Start start{seed, boot_.first_start.value, run_->options.on_burst != nullptr};
+    if (run_->next_layouts.contains(world.self))
+      start.layout = run_->options.layouts[world.self.value - 1] = run_->next_layouts[world.self];
+    changes_layout_ = start.layout.has_value();
+    send(ToSupervisor::encode(start));
     sim::OperatingSystem::of(world).set_resume_handler(
         [this] { send(ToSupervisor::encode(process_note::Resumed{})); });
     parts_[Note::Topic::kSockets] = make_socket_part(link_);
@@ -166,6 +181,7 @@ class SteppedHost : public Host {
       }
       PLUMB_ASSERT(has_started_ || ToSupervisor::holds<process_note::Start>(unsent_.front()));
       has_started_ = true;
+      if (std::exchange(changes_layout_, false)) run_->next_layouts.erase(world_.self);
       for (Note& note : exchange(std::exchange(unsent_, {}), quiet_span())) {
         // What the programs have done after a cut of the power has never happened.
         if (!run_->simulation.is_power_cut(world_.self) || ToSimulator::holds<Stopped>(note))
@@ -264,6 +280,7 @@ class SteppedHost : public Host {
   std::vector<Note> unsent_;
   std::optional<TimerId> timer_;
   bool has_started_ = false;
+  bool changes_layout_ = false;           // in its first step
   std::optional<frames::Stacks> stacks_;  // once they were taken
   Instant next_trace_;
   std::function<void()> at_first_use_;  // until then
@@ -296,12 +313,7 @@ Result<std::shared_ptr<Hosts>> Hosts::open(sim::Simulation& simulation, Options 
     options.layouts.push_back({.names = {"n" + std::to_string(node)},
                                .address = supervisor::kSubnet + static_cast<std::uint32_t>(node)});
   }
-  for (supervisor::HostLayout& layout : options.layouts) {
-    for (supervisor::HostMount& mount : layout.mounts) {
-      mount.source = options.view.real_path(mount.source);
-      while (mount.target.size() > 1 && mount.target.ends_with('/')) mount.target.pop_back();
-    }
-  }
+  for (supervisor::HostLayout& layout : options.layouts) locate_mounts(layout, options.view);
   const auto run = std::make_shared<Run>(simulation, std::move(options));
   const Note answer = run->supervisor.exchange({run->open}).front();
   if (ToSimulator::holds<Stopped>(answer))

@@ -35,12 +35,15 @@ struct Launch {
   std::function<void(const frames::Stack&)> on_crash = {};
   // A signal such as SIGSEGV has ended another process than its first one, with this status.
   std::function<void(int, const frames::Stacks&)> on_crash_of_child = {};
+  // Before `on_end`, if it was killed because its container had this many bytes of memory.
+  std::function<void(std::int64_t)> on_out_of_memory = {};
   // The supervisor has refused a call, for example. Without this, the text goes to the log.
   std::function<void(const std::string&)> on_remark = {};
   std::string folder = {};  // in place of Options::folder
   std::string user = {};    // USER[:GROUP], as numbers or as names of the host; empty: root
   bool inherits_environment = true;  // otherwise it has only `environment`
   supervisor::Role role = supervisor::Role::kServer;
+  bool keeps_input_open = false;  // without `on_output`
   // Its runtime has started before the run, in the same way in each seed, and the command goes on
   // from there. The first launches of a name on a host differ in their ids and random numbers.
   bool is_from_parked_runtime = false;
@@ -139,6 +142,8 @@ class Hosts {
   // function is called then, and may send that input. Up to there, runs with different disks share
   // a snapshot.
   virtual std::unique_ptr<Host> boot(World& world, std::function<void()> at_first_use = {}) = 0;
+  // The layout that a server has from its next boot on.
+  virtual void change_layout(NodeId server, supervisor::HostLayout layout) = 0;
   // The prefix under which this process finds the files as a server sees them. Only for reading.
   // It takes no snapshot afterwards, so these stay the same files.
   virtual std::string root_of(NodeId server) = 0;

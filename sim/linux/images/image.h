@@ -29,6 +29,7 @@ struct Image {
   std::string working_folder = {};
   std::string stop_signal = {};
   HealthCheck health_check = {};
+  std::vector<std::string> volumes = {};  // the absolute paths of VOLUME, sorted
 };
 
 // `reference` is the path of an archive or of an OCI layout, or a name such as "postgres:16".

@@ -67,7 +67,8 @@ inline constexpr std::int64_t kStepGapMinNs = 1'000;
 struct Start {
   std::uint64_t seed;
   std::uint64_t boot;  // differs from that of the last start if the host has lost power since
-  bool stops_at_bursts = false;  // see hosts::Options
+  bool stops_at_bursts = false;           // see hosts::Options
+  std::optional<HostLayout> layout = {};  // if it has changed since the last start
 };
 struct ShutDown {};
 // Follows BeginStep alone. No thread runs, and the clocks are ignored.
@@ -184,6 +185,8 @@ struct Ended {
   std::uint64_t command;
   int status;                 // as waitpid gives it
   frames::Stacks crash = {};  // at most one
+  // If the host was killed for ContainerLayout::memory_bytes: how much it had.
+  std::int64_t bytes_at_kill = 0;
 };
 // A signal such as SIGSEGV has ended another process of the command than its first one.
 struct ChildCrashed {

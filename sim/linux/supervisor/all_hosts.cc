@@ -221,6 +221,7 @@ void AllHosts::begin_fork() {
 void AllHosts::start(const BeginStep& step, const process_note::Start& start) {
   PLUMB_ASSERT(!running_.contains(step.node), "a host starts while it is up");
   namespaces_.erase(step.node);
+  if (start.layout) open_.layouts.at(static_cast<std::size_t>(step.node - 1)) = *start.layout;
   if (!kernels_.contains(step.node) || kernels_.at(step.node).boot != start.boot) {
     kernels_.erase(step.node);
     shared_.enter_new_host();

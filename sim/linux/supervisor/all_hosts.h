@@ -68,7 +68,7 @@ class AllHosts {
   std::vector<Note> take_stacks(Host& host);
   std::vector<Note> shut_down(Host& host);
 
-  const process_note::Open open_;
+  process_note::Open open_;
   CoreDumper cores_;
   RaceObserver race_;
   Children children_;

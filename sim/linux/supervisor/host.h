@@ -82,6 +82,7 @@ struct Host {
   // REQUIRES: is_server().
   const HostLayout& layout() const { return layouts.at(static_cast<std::size_t>(node - 1)); }
   bool has_image() const { return is_server() && !layout().image.empty(); }
+  bool is_container() const { return is_server() && layout().container.has_value(); }
   std::string name() const { return is_server() ? layout().names.front() : "clients"; }
   template <class ProcessNote>
   void send(const ProcessNote& note) {

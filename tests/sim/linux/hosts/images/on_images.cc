@@ -34,7 +34,7 @@ supervisor::HostLayout layout_of(const json& host, std::uint32_t node) {
                       : one[0] == "shared" ? kShared
                       : one[0] == "memory" ? kMemory
                                            : kOfMachine;
-    layout.mounts.push_back({kind, one[1], one[2], one.size() > 3 && one[3] == true});
+    layout.mounts.push_back({kind, one[1], one[2], one.size() > 3 && one[3] == true, layout.image});
   }
   return layout;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 #include <utility>
 
 #include "nodes/base/json/json.h"
@@ -143,6 +144,9 @@ Image image_of(const std::string& configuration) {
   const auto time = [&](const char* name) {
     return Duration{member_of<std::int64_t>(check, name)};
   };
+  std::set<std::string> volumes;
+  for (const auto& [path, unused] : member_of<json::object_t>(own, "Volumes"))
+    volumes.insert(("/" / std::filesystem::path(path) / "").lexically_normal().parent_path());
   return {.digest = digest_of(configuration),
           .folder = "",
           .entrypoint = member_of<Texts>(own, "Entrypoint"),
@@ -152,7 +156,8 @@ Image image_of(const std::string& configuration) {
           .working_folder = member_of<std::string>(own, "WorkingDir"),
           .stop_signal = member_of<std::string>(own, "StopSignal"),
           .health_check = {member_of<Texts>(check, "Test"), time("Interval"), time("Timeout"),
-                           time("StartPeriod"), member_of<int>(check, "Retries")}};
+                           time("StartPeriod"), member_of<int>(check, "Retries")},
+          .volumes = {volumes.begin(), volumes.end()}};
 }
 
 }  // namespace plumbline::images

@@ -66,13 +66,15 @@ class Forms(Opening):
     def test_the_configuration_is_read(self):
         config = {"Entrypoint": ["/e"], "Cmd": None, "Env": ["A=b"], "User": "u:g",
                   "WorkingDir": "/w", "StopSignal": "SIGINT",
+                  "Volumes": {"/var/db/": {}, "data": {}, "/var//db": None},
                   "Healthcheck": {"Test": ["CMD", "x"], "Interval": 5, "Retries": 3}}
         image = self.open(self.put("one.tar", saved([HELLO], **config)))
         digest = sha256(configuration([HELLO], **config))
         self.assertEqual(image, {
             "digest": "sha256:" + digest, "folder": f"{self.cache}/plumbline/images-1/{digest}",
             "start": [["/e"], [], ["A=b"]], "user": "u:g", "working_folder": "/w",
-            "stop_signal": "SIGINT", "health_check": [["CMD", "x"], 5, 0, 0, 3]})
+            "stop_signal": "SIGINT", "health_check": [["CMD", "x"], 5, 0, 0, 3],
+            "volumes": ["/data", "/var/db"]})
 
     def test_an_archive_may_be_compressed_and_repeat_a_layer(self):
         for module in (gzip, lzma, bz2):

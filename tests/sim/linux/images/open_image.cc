@@ -21,6 +21,7 @@ int main(int argc, char** argv) {
       {"user", image->user},
       {"working_folder", image->working_folder},
       {"stop_signal", image->stop_signal},
+      {"volumes", image->volumes},
       {"health_check",
        {check.test, check.interval.ns, check.timeout.ns, check.start_period.ns, check.retries}}});
 }

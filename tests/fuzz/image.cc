@@ -43,8 +43,7 @@ void read_as_documents(const std::string& bytes) {
     return std::getline(stream, text, '\0') && !text.empty() ? std::optional(text) : std::nullopt;
   };
   try {
-    for (const ListedImage& image : images_named(list_images(read, "a"), "a")) {
-      platform_of(image.configuration);
+    for (const ListedImage& image : best_images(images_named(list_images(read, "a"), "a"), "a")) {
       layer_digests_of(image.configuration);
       image_of(image.configuration);
     }

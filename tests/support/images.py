@@ -88,3 +88,39 @@ class Layout:
         for name, data in self.files.items():
             (path / name).parent.mkdir(parents=True, exist_ok=True)
             (path / name).write_bytes(data)
+
+
+class Store(Layout):
+    """What `docker save` writes from version 25 on: a layout that also has manifest.json."""
+
+    def __init__(self):
+        super().__init__()
+        self.listed, self.described = [], []
+
+    def document(self, descriptor):
+        return json.loads(self.files[path_of(descriptor)])
+
+    def save(self, name, target, preferred=None):
+        """Only the manifest for the machine that saves it gets the short name."""
+        manifest = self.document(preferred or target)
+        self.listed.append({"Config": path_of(manifest["config"]), "RepoTags": name and [name],
+                            "Layers": [path_of(layer) for layer in manifest["layers"]]})
+        notes = {"io.containerd.image.name": f"default.example/library/{name}",
+                 "org.opencontainers.image.ref.name": str(name).split(":")[-1]}
+        if target:
+            self.described.append({**target, "annotations": notes if name else {}})
+        self.files["manifest.json"] = json.dumps(self.listed).encode()
+        self.files["index.json"] = json.dumps({"manifests": self.described or None}).encode()
+        return self
+
+    def for_platform(self, layers, architecture="amd64", is_complete=True, **more):
+        """If containerd lacks a blob of a manifest, it saves that manifest alone."""
+        descriptor = self.image(layers, architecture=architecture)
+        manifest = self.document(descriptor)
+        for blob in () if is_complete else (manifest["config"], *manifest["layers"]):
+            del self.files[path_of(blob)]
+        return {**descriptor, "platform": {"os": "linux", "architecture": architecture, **more}}
+
+
+def path_of(descriptor):
+    return "blobs/" + descriptor["digest"].replace(":", "/")

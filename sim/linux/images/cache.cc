@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cctype>
 #include <cerrno>
 #include <cstdlib>
@@ -23,7 +24,7 @@
 
 namespace plumbline::images {
 
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ListedImage, names, configuration, layers)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ListedImage, names, platform, configuration, layers, damage)
 
 namespace {
 
@@ -35,6 +36,7 @@ constexpr std::size_t kListingBytesMax = 64 << 20;
 // Tools write only a few small files, such as manifest.json, whose names are unlike a blob's.
 constexpr std::int64_t kOtherBytesMax = 4 << 20;
 constexpr std::int64_t kHeaderBytes = 512;
+constexpr std::size_t kIdDigitsMin = 12;  // as engines print the id of an image
 
 void require_of_cache(bool is_done, const fs::path& path) {
   if (!is_done) throw std::system_error(errno, std::generic_category(), path.string());
@@ -211,7 +213,7 @@ std::vector<ListedImage> Cache::list(const fs::path& source, bool is_named) cons
   struct stat file{};
   if (::stat(source.c_str(), &file) != 0 || !S_ISREG(file.st_mode))
     throw BadImage("it is no regular file");
-  const fs::path memo = place_of(fs::absolute(source), ".list");
+  const fs::path memo = place_of(fs::absolute(source), ".list-2");
   const std::string version =
       dump_json(nlohmann::json{file.st_ino, file.st_size, file.st_mtim.tv_sec, file.st_mtim.tv_nsec,
                                file.st_ctim.tv_sec, file.st_ctim.tv_nsec});
@@ -267,13 +269,16 @@ std::optional<Image> Cache::ask_engines(
     const std::string& name, ListedImage (*choose)(const std::vector<ListedImage>&)) const {
   const Workplace work(place_of(name, ".save"));
   const fs::path output = work.folder / "output";
+  // For a name without a tag, Docker saves the images of all tags.
+  const bool is_id = name.size() >= kIdDigitsMin && std::ranges::all_of(name, ::isxdigit);
+  const std::string saved = is_id ? name : with_tag(name);
   for (const char* engine : {"docker", "podman"}) {
     if (!run_to_file({engine, "image", "inspect", "--format", "{{.Id}}", name}, output)) continue;
     // An id is not always the digest of the configuration.
     const fs::path memo = place_of(read_document(output).value_or(""), ".id");
     if (auto known = find(read_document(memo).value_or(""))) return known;
-    if (!run_to_file({engine, "save", name}, output))
-      throw BadImage(std::string("`") + engine + " save " + name + "` has failed",
+    if (!run_to_file({engine, "save", saved}, output))
+      throw BadImage(std::string("`") + engine + " save " + saved + "` has failed",
                      "run it to see why");
     const ListedImage listed = choose(list_archive(output, /*is_named=*/true));
     Image image = unpack(output, listed);

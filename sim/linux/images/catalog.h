@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,9 +13,12 @@
 namespace plumbline::images {
 
 struct ListedImage {
-  std::vector<std::string> names;   // its tags, and "@sha256:..." for each manifest above it
-  std::string configuration;        // JSON
-  std::vector<std::string> layers;  // paths in the archive, the lowest first
+  std::vector<std::string> names = {};   // its tags, and "@sha256:..." for each manifest above it
+  std::string platform = {};             // as in "linux/amd64/v2"; empty if damage hides it
+  std::string configuration = {};        // JSON
+  std::vector<std::string> layers = {};  // paths in the archive, the lowest first
+  std::string damage = {};               // why it cannot be used, which spoils no other image
+  std::string source = {};               // the archive or layout, in a search through several
 };
 
 // Returns nothing if the archive has no such file.
@@ -25,8 +29,13 @@ std::vector<ListedImage> list_images(const ReadDocument& read, const std::string
 
 // Those that have this name, in any of its spellings.
 std::vector<ListedImage> images_named(const std::vector<ListedImage>& all, const std::string& name);
-// As in "linux/amd64".
-std::string platform_of(const std::string& configuration);
+// The intact ones that suit a simulated host best, each once. With a name, those of its own
+// registry are better. Throws if there is none.
+std::vector<ListedImage> best_images(const std::vector<ListedImage>& all, const std::string& name);
+// Adds "latest" to a name that has neither a tag nor a digest.
+std::string with_tag(const std::string& name);
+// For a message.
+std::string joined(const std::set<std::string>& texts);
 std::vector<std::string> layer_digests_of(const std::string& configuration);
 // Without its folder.
 Image image_of(const std::string& configuration);

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
-#include <map>
 #include <new>
+#include <ranges>
 #include <set>
 #include <system_error>
 
@@ -17,8 +17,6 @@ namespace plumbline::images {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr const char* kPlatform = "linux/amd64";
 
 bool looks_like_image(const fs::path& path) {
   std::error_code error;
@@ -36,31 +34,13 @@ bool is_name(const std::string& reference) {
          });
 }
 
-std::string joined(const std::set<std::string>& texts) {
-  std::string all;
-  for (const std::string& text : texts) all += (all.empty() ? "" : ", ") + text;
-  return all;
-}
-
 ListedImage choose_image(const std::vector<ListedImage>& all) {
-  std::map<std::string, ListedImage> fitting;  // by configuration
-  std::set<std::string> platforms, tags;
-  for (const ListedImage& image : all) {
-    const std::string platform = platform_of(image.configuration);
-    if (platform == kPlatform) fitting.emplace(image.configuration, image);
-    if (platform != "unknown/unknown") platforms.insert(platform);  // that of an attestation
-    for (const std::string& name : image.names) {
-      if (!name.starts_with('@')) tags.insert(name);
-    }
-  }
-  if (fitting.size() > 1)
-    throw BadImage("it has several images (" + joined(tags) + ")", "give the name of one");
-  if (platforms.empty()) throw BadImage("it has no image");
-  if (fitting.empty()) {
-    throw BadImage("it is for " + joined(platforms) + ", but simulated hosts are " + kPlatform,
-                   std::string("pull or build it with --platform ") + kPlatform);
-  }
-  return fitting.begin()->second;
+  const std::vector<ListedImage> best = best_images(all, "");
+  if (best.size() == 1) return best.front();
+  std::set<std::string> tags;
+  for (const ListedImage& image : best) tags.insert_range(image.names);
+  std::erase_if(tags, [](const std::string& name) { return name.starts_with('@'); });
+  throw BadImage("it has several images (" + joined(tags) + ")", "give the name of one");
 }
 
 // Adds the source to what is wrong with it.
@@ -88,29 +68,37 @@ std::set<fs::path> sources_near(const fs::path& folder) {
   return sources;
 }
 
+std::string sources_of(const std::vector<ListedImage>& images) {
+  return joined({std::from_range, std::views::transform(images, &ListedImage::source)});
+}
+
+// Docker's classic store saves neither the name nor the digest of an image that is pinned by its
+// digest. So the name of the file stands in for them.
+bool is_saved_for(const fs::path& source, const std::string& name) {
+  const std::size_t at = name.find("@sha256:");
+  return at != name.npos &&
+         source.filename().string().contains("sha256-" + name.substr(name.rfind(':') + 1) + ".");
+}
+
 Result<Image> open_named(const Cache& cache, const std::string& name, const fs::path& folder) {
-  std::vector<ListedImage> all;
-  std::map<std::string, fs::path> sources;  // by configuration
+  std::vector<ListedImage> named;
   std::string unreadable;
   for (const fs::path& source : sources_near(folder)) {
     try {
-      const auto list = [&] { return cache.list(source, /*is_named=*/false); };
-      for (const ListedImage& image : reading(source, list)) {
-        if (images_named({image}, name).empty()) continue;
-        all.push_back(image);
-        sources.emplace(image.configuration, source);
-      }
+      auto all = reading(source, [&] { return cache.list(source, /*is_named=*/false); });
+      for (ListedImage& image : all) image.source = source;
+      const std::vector<ListedImage> own = images_named(all, name);
+      named.append_range(own.empty() && is_saved_for(source, name) ? all : own);
     } catch (const BadImage& bad) {
       unreadable += "; cannot read " + bad.cause;
     }
   }
-  const std::vector<ListedImage> named = images_named(all, name);
   if (!named.empty()) {
-    std::set<std::string> files;
-    for (const ListedImage& image : named) files.insert(sources.at(image.configuration));
-    if (files.size() > 1) throw BadImage("it differs in " + joined(files), "remove all but one");
-    const fs::path source = *files.begin();
-    return reading(source, [&] { return cache.unpack(source, choose_image(named)); });
+    const auto best = reading(sources_of(named), [&] { return best_images(named, name); });
+    const std::string& source = best.front().source;
+    if (sources_of(best) != source)
+      throw BadImage("it differs in " + sources_of(best), "remove all but one");
+    return reading(source, [&] { return cache.unpack(source, choose_image(best)); });
   }
   if (auto image =
           reading("the engine's archive", [&] { return cache.ask_engines(name, choose_image); }))
@@ -121,7 +109,7 @@ Result<Image> open_named(const Cache& cache, const std::string& name, const fs::
   return Error{Errc::kNotFound,
                for_terminal("no archive in " + images + " has the image " + name +
                             ", nor has Docker or Podman; make one with `docker save -o " + images +
-                            "/" + file + ".tar " + name + "`" + unreadable)};
+                            "/" + file + ".tar " + with_tag(name) + "`" + unreadable)};
 }
 
 }  // namespace

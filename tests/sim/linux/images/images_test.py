@@ -15,8 +15,8 @@ import tarfile
 import tempfile
 import unittest
 
-from support.images import (Layout, configuration, entry, folder, hard_link, saved, sha256, symlink,
-                            tar)
+from support.images import (Layout, Store, configuration, entry, folder, hard_link, saved, sha256,
+                            symlink, tar)
 from support.program import given, main
 from support.waiting import SECONDS_MAX
 
@@ -220,6 +220,59 @@ class Names(Opening):
         self.assertEqual([self.files("db:16"), self.files("db:16")], [{"hello": b"hello"}] * 2)
         inspect = "image inspect --format {{.Id}} db:16"
         self.assertEqual(log.read_text().splitlines(), [inspect, "save db:16", inspect])
+
+
+class Stores(Opening):
+    ARM = tar(entry("arm"))
+
+    def test_the_platform_decides_before_the_spelling_of_the_name(self):
+        store = Store()
+        arm = store.for_platform([self.ARM], "arm64")
+        index = store.index(arm, store.for_platform([OTHER], variant="v3"),
+                            store.for_platform([HELLO]))
+        self.put("a.tar", store.save("app:latest", index, arm).archive())
+        self.put("b.tar", saved([self.ARM], ["app:latest"], architecture="arm64"))
+        for reference in ("app", "a.tar", "app:1@" + index["digest"]):
+            self.assertEqual(list(self.files(reference)), ["hello"])
+
+    def test_only_the_chosen_image_must_be_complete(self):
+        store = Store()
+        arm = store.for_platform([self.ARM], "arm64", is_complete=False)
+        note = store.blob(json.dumps({"config": store.blob(b"no JSON"), "layers": []}).encode())
+        store.save("app:latest", store.index(arm, note, store.for_platform([HELLO])), arm)
+        store.save("half:1", store.for_platform([OTHER], is_complete=False))
+        self.put("a.tar", store.archive())
+        self.assert_refused("half:1", "a.tar", "is missing", "--platform linux/amd64")
+        for reference in ("app", "a.tar"):
+            self.assertEqual(list(self.files(reference)), ["hello"])
+
+    def test_manifest_json_has_the_right_layers(self):
+        store = Store()
+        whole = store.image([HELLO])
+        empty = store.blob(json.dumps({**store.document(whole), "layers": []}).encode())
+        self.put("a.tar", store.save("app:1", empty, whole).archive())
+        self.assertEqual(list(self.files("default.example/library/app:1")), ["hello"])
+
+    def test_the_advice_for_a_digest_helps_with_the_classic_store(self):
+        name, store = "db:16@sha256:" + sha256(b"of the registry"), Store()
+        archive = store.save(None, None, store.image([HELLO])).archive()
+        self.put("images/db.tar", archive)
+        advice = self.attempt(name).stderr.split("`")[1].split()
+        self.assertEqual(advice[:3] + advice[4:], ["docker", "save", "-o", name])
+        self.put(advice[3], archive)
+        self.assertEqual(list(self.files(name)), ["hello"])
+        self.assertEqual(self.attempt("db:16@sha256:" + sha256(b"another")).returncode, 1)
+
+    def test_an_engine_saves_only_the_latest_image_for_a_name_without_a_tag(self):
+        store = Store()
+        self.put("one", store.save("db:latest", store.image([HELLO])).archive())
+        self.put("all", store.save("db:7", store.image([OTHER])).archive())
+        self.put("bin/docker", f"""#!/bin/sh\ncd {self.folder}; case $* in
+                 "save db") /bin/cat all;; "save db:latest" | "save {12 * "a"}") /bin/cat one;;
+                 save*) exit 1;; *) echo "$5";; esac""".encode())
+        (self.folder / "bin/docker").chmod(0o755)
+        for name in ("db", 12 * "a"):
+            self.assertEqual(list(self.files(name)), ["hello"])
 
 
 class Limits(Opening):

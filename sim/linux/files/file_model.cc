@@ -71,6 +71,11 @@ class FileModel final : public Model {
     return mirror_.watches_pages() ? std::optional(next_report_) : std::nullopt;
   }
 
+  std::optional<std::string> text_in_proc(const Thread* owner, const std::string& name) override {
+    if (name != "/mounts" && (owner == nullptr || name != "/mountinfo")) return std::nullopt;
+    return mounts_text(mirror_.host, shown_, name == "/mountinfo");
+  }
+
   void check_copy() const override {
     require_copy(!mirror_.has_requests(), "a thread waits for its disk");
     require_copy(!pipes_.has_waiter(), "a thread waits for a named pipe");

@@ -62,6 +62,7 @@ bool handle_attribute_call(Mirror& mirror, Thread& thread, const Call& call);
 struct ShownNumbers {
   explicit ShownNumbers(const Mirror& mirror);
   void follow_fork(const Renumbering& numbers);
+  dev_t device_of(dev_t real);
   // Of a file that is not on the disk. Those of the run have other real numbers in a fork.
   ino_t inode_of(const struct stat& real);
 
@@ -74,6 +75,8 @@ struct ShownNumbers {
   ino_t last_inode = 0;
 };
 bool handle_stat_call(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call);
+// mount_list.cc: /proc/mounts, or with numbers mountinfo.
+std::string mounts_text(const Host& host, ShownNumbers& shown, bool has_numbers);
 // folder_calls.cc: getdents64.
 void list_folder(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call);
 

@@ -13,9 +13,11 @@
 #include <initializer_list>
 #include <string_view>
 
+#include "nodes/base/hash.h"
 #include "nodes/base/parse_number.h"
 #include "sim/linux/protocol/sdk_paths.h"
 #include "sim/linux/supervisor/calls.h"
+#include "sim/linux/supervisor/host.h"
 #include "sim/linux/supervisor/linux_numbers.h"
 #include "sim/linux/supervisor/sdk_image.h"
 
@@ -48,18 +50,20 @@ std::string real_setting(std::string path) {
 }
 
 Path translate_path(const Program& program, const Thread& thread, const std::string& given) {
-  fail_unless(!is_unknown_setting(given), ENOENT);
+  fail_unless(!is_unknown_setting(given) || is_in_cgroups(program, given), ENOENT);
   if (program.host != nullptr && names_sdk_library(given)) return {given, kSdkLibraryPath};
   if (program.host == nullptr && given.starts_with("/sys/")) return {given, real_setting(given)};
   if (!given.starts_with("/proc/")) return {given, given};
   Path path{given, "/proc"};
   for (const std::string part : std::filesystem::path(given.substr(6))) {
-    const ThreadId number = parse_number<ThreadId>(part).value_or(0);
+    const bool is_place_of_id = path.real == "/proc" || path.real.ends_with("/task");
+    const ThreadId number =
+        is_place_of_id ? program.process_named(parse_number<ThreadId>(part).value_or(0)) : 0;
     const ThreadId id = part == "self"          ? thread.process
                         : part == "thread-self" ? thread.id
                                                 : number;
     const bool is_own = program.threads.contains(number) || program.real_pids.contains(number);
-    fail_unless(is_own || number == 0 || path.real != "/proc" || program.host == nullptr, ENOENT);
+    fail_unless(is_own || number == 0 || program.host == nullptr, ENOENT);
     path.real += "/" + (is_own ? std::to_string(program.real_id(id)) : part);
     if (!part.empty()) path.below_owner += "/" + part;
     if (!program.threads.contains(id)) continue;
@@ -70,6 +74,10 @@ Path translate_path(const Program& program, const Thread& thread, const std::str
 }
 
 std::optional<std::string> text_of(const Program& program, const Path& path) {
+  if (program.host != nullptr && !path.below_owner.empty()) {
+    if (auto text = text_of_host_file(*program.host, path.owner, path.below_owner)) return text;
+  }
+  if (auto text = text_of_cgroup_file(program, path.given)) return text;
   return path.owner != nullptr ? text_of_thread_file(program, *path.owner, path.below_owner)
                                : text_of_machine_file(program, path.given);
 }
@@ -81,7 +89,7 @@ bool is_steady(const Path& path) {
                                           "/environ", "/exe", "/fd", "/oom_*adj"}) ||
            path.below_owner.starts_with("/fd/");
   }
-  return path.given.starts_with("/proc/sys/");
+  return path.given.starts_with("/proc/sys/") || path.given.starts_with("/sys/");
 }
 
 // A file that a host cannot open must not seem to exist: DuckDB asks first, and then relies on it.
@@ -90,8 +98,7 @@ bool is_hidden(const Program& program, const Path& path) {
   struct stat file{};
   struct stat proc{};
   return ::lstat(path.real.c_str(), &file) == 0 && S_ISREG(file.st_mode) &&
-         ::stat("/proc", &proc) == 0 && file.st_dev == proc.st_dev &&
-         !matches_any(path.below_owner, {"/mounts", "/mountinfo"}) && !text_of(program, path);
+         ::stat("/proc", &proc) == 0 && file.st_dev == proc.st_dev && !text_of(program, path);
 }
 
 Path load_path(const Program& program, const Thread& thread, Word address, int folder = AT_FDCWD) {
@@ -101,7 +108,10 @@ Path load_path(const Program& program, const Thread& thread, Word address, int f
     const std::string whole = absolute_path(thread, folder, given);
     if (whole.starts_with("/sys/") || text_of_machine_file(program, whole)) given = whole;
   }
-  const Path path = translate_path(program, thread, given);
+  Path path = translate_path(program, thread, given);
+  // Some kernels lack these files, so another one stands for them.
+  const bool may_be_missing = matches_any(path.below_owner, {"/net/*", "/cgroups"});
+  if (program.host != nullptr && may_be_missing && text_of(program, path)) path.real = "/proc/stat";
   fail_unless(!is_hidden(program, path), ENOENT);
   return path;
 }
@@ -180,11 +190,14 @@ void refuse_named_pipe(const Thread& thread, int folder, const std::string& path
 void open_in_proc(Program& program, Thread& thread, const Call& call, int index,
                   const std::string& path) {
   Path found = translate_path(program, thread, path);
-  const int flags = call.int_arg(index + 1);
+  const int flags = call.number == SYS_creat ? O_WRONLY : call.int_arg(index + 1);
   if (call.number != SYS_chdir && (flags & O_ACCMODE) == O_RDONLY) {
-    auto text = text_of_host_file(program, thread, found.below_owner);
-    if (!text) text = text_of(program, found);
+    const auto text = path == "/proc/sys/kernel/random/uuid"
+                          ? uuid_line(hash_name(program.scheduler.random_bytes(thread.process, 16)))
+                          : text_of(program, found);
     if (text) return open_text(thread, *text, flags);
+  } else if (call.number != SYS_chdir) {
+    fail_unless(!is_in_cgroups(program, path), EROFS);
   }
   if (path == "/proc" || found.below_owner == "/task") {
     found.real = list_ids(program, found.owner);

@@ -28,19 +28,13 @@ namespace {
 
 constexpr dev_t kProcDevice = 1;
 
-dev_t show_device(ShownNumbers& shown, dev_t real) {
-  dev_t& number = shown.devices[real];
-  if (number == 0) number = ++shown.last_device;
-  return number;
-}
-
 // A file of the machine keeps its time, because Python compares it with that in the compiled file.
 struct stat show_file(ShownNumbers& shown, struct stat file) {
   const FileRecord* const found = find_record(file);
   static const FileRecord of_machine;
   const FileRecord& record = found != nullptr ? *found : of_machine;
   const bool is_on_disk = record.number != 0;
-  const dev_t device = show_device(shown, is_on_disk ? record.device : file.st_dev);
+  const dev_t device = shown.device_of(is_on_disk ? record.device : file.st_dev);
   file.st_ino = is_on_disk ? record.number : shown.inode_of(file);
   file.st_dev = device;
   const bool is_virtual = file.st_dev <= shown.last_virtual_device;
@@ -60,7 +54,7 @@ struct stat show_file(ShownNumbers& shown, struct stat file) {
 }
 
 struct stat show_lower(ShownNumbers& shown, struct stat file, const LowerFile& lower) {
-  file.st_dev = show_device(shown, lower.device);
+  file.st_dev = shown.device_of(lower.device);
   file.st_ino = lower.number;
   file.st_mode = lower.mode;
   file.st_uid = lower.user;
@@ -140,13 +134,18 @@ struct statx extend(const struct stat& file) {
 void show_space(Mirror& mirror, Thread& thread, const Call& call, const PathArgument& where) {
   constexpr std::int64_t kOtherBytes = std::int64_t{64} << 30;
   if (thread.attempt(call) != 0) return;
-  const bool is_disk = mirror.is_on_disk(find_file(mirror.program, thread, call, where));
+  const RealFile file = find_file(mirror.program, thread, call, where);
+  const bool is_disk = mirror.is_on_disk(file);
   auto space = thread.load<struct statfs>(call.args[1]);
   const bool is_in_memory = space.f_type == TMPFS_MAGIC || space.f_blocks == 0;
   if (is_disk || !is_in_memory) space.f_type = EXT4_SUPER_MAGIC;
+  if (is_in_cgroups(mirror.program, file.path())) space.f_type = CGROUP2_SUPER_MAGIC;
+  const bool has_own_size = mirror.roots().is_in(DiskRoot::Kind::kMemory, file.path());
+  const auto bytes =
+      has_own_size ? static_cast<std::int64_t>(space.f_blocks * space.f_bsize) : kOtherBytes;
   space.f_bsize = space.f_frsize = kBlockBytes;
-  space.f_blocks = (is_disk ? mirror.space.capacity : kOtherBytes) / kBlockBytes;
-  space.f_bfree = space.f_bavail = (is_disk ? mirror.free_bytes() : kOtherBytes / 2) / kBlockBytes;
+  space.f_blocks = (is_disk ? mirror.space.capacity : bytes) / kBlockBytes;
+  space.f_bfree = space.f_bavail = (is_disk ? mirror.free_bytes() : bytes / 2) / kBlockBytes;
   space.f_files = kOtherBytes / kBlockBytes;
   space.f_ffree = space.f_files / 2;
   space.f_fsid = {};
@@ -155,6 +154,12 @@ void show_space(Mirror& mirror, Thread& thread, const Call& call, const PathArgu
 
 }  // namespace
 
+dev_t ShownNumbers::device_of(dev_t real) {
+  dev_t& number = devices[real];
+  if (number == 0) number = ++last_device;
+  return number;
+}
+
 ino_t ShownNumbers::inode_of(const struct stat& real) {
   constexpr ino_t kFirstInMemory = ino_t{1} << 40;
   const auto number_in = [&](std::map<FileKey, ino_t>& known, ino_t& last) {
@@ -162,7 +167,7 @@ ino_t ShownNumbers::inode_of(const struct stat& real) {
     if (number == 0) number = ++last;
     return number;
   };
-  const dev_t device = show_device(*this, real.st_dev);
+  const dev_t device = device_of(real.st_dev);
   if (!of_run.contains(real.st_dev)) {
     const bool is_unnamed = S_ISFIFO(real.st_mode) || S_ISSOCK(real.st_mode) || real.st_nlink == 0;
     return device == kProcDevice || is_unnamed ? number_in(inodes, last_inode) : real.st_ino;
@@ -182,14 +187,13 @@ void ShownNumbers::follow_fork(const Renumbering& numbers) {
 ShownNumbers::ShownNumbers(const Mirror& mirror) : kernel(mirror.host.kernel) {
   const Host& host = mirror.host;
   for (const char* path : {"/proc", "/sys", "/dev", "/dev/shm", "/run", "/etc/hosts", kHostsFolder})
-    show_device(*this, find_file(path).status.st_dev);
+    device_of(find_file(path).status.st_dev);
   for (std::int64_t node = 1; node <= host.servers; ++node)
-    show_device(*this, find_file(folder_of_host(node)).status.st_dev);
+    device_of(find_file(folder_of_host(node)).status.st_dev);
   last_virtual_device = last_device;
   // Each start mounts these anew, and they must keep their numbers.
   for (const auto& [path, root] : mirror.roots().all) {
-    const dev_t number =
-        show_device(*this, root.device != 0 ? root.device : find_file(path).status.st_dev);
+    const dev_t number = device_of(root.device != 0 ? root.device : find_file(path).status.st_dev);
     for (const dev_t part : root.devices_of_parts) devices[part] = number;
   }
   for (const auto& [real, number] : devices) {

@@ -61,6 +61,14 @@ std::map<std::string, Descriptor> open_own_folders(const Host& host) {
   return folders;
 }
 
+void mount_shared_memory(const Host& host, DiskRoots& roots) {
+  const std::string options =
+      fmt::format("size={},mode=1777", host.layout().container->shared_memory_bytes);
+  require_of_machine(::mount("tmpfs", "/dev/shm", "tmpfs", 0, options.c_str()) == 0,
+                     "mount /dev/shm");
+  roots.all["/dev/shm/"] = {.kind = DiskRoot::Kind::kMemory, .can_change = true};
+}
+
 }  // namespace
 
 void require_of_machine(bool is_done, const std::string& action) {
@@ -84,6 +92,7 @@ DiskRoots mount_disk(const Host& host) {
     mount_machine_folder(folder, root, layers);
   }
   layout.mount_all(roots);
+  if (host.is_container() && !roots.all.contains("/dev/shm/")) mount_shared_memory(host, roots);
   return roots;
 }
 

@@ -45,7 +45,7 @@ Account find_account(const char* path, const std::string& name) {
 
 }  // namespace
 
-HostUser find_host_user(const std::string& user) {
+HostUser find_host_user(const std::string& user, const std::vector<std::string>& further_groups) {
   const std::size_t colon = std::min(user.find(':'), user.size());
   const Account account = find_account("/etc/passwd", colon == 0 ? "0" : user.substr(0, colon));
   const bool names_group = colon + 1 < user.size();
@@ -58,6 +58,10 @@ HostUser find_host_user(const std::string& user) {
     const bool is_member = ("," + other.related + ",").find("," + account.name + ",") != user.npos;
     if (is_member && !names_group && !account.name.empty() && other.id != group)
       settings.groups.push_back(other.id);
+  }
+  for (const std::string& name : further_groups) {
+    const unsigned id = find_account("/etc/group", name).id;
+    if (!std::ranges::contains(settings.groups, id)) settings.groups.push_back(id);
   }
   return {settings, account.home.empty() ? "/" : account.home};
 }

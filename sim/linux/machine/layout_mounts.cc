@@ -160,6 +160,7 @@ void LayoutMounts::enter_image(DiskRoots& roots) {
     if (kNameFiles[i] != std::string_view("/etc/shadow"))
       replace_in_image(hosts_folder_.path() + "/" + name_file_of(i), kNameFiles[i], roots);
   }
+  if (host_.is_container()) std::ofstream("/.dockerenv").flush();
   fs::remove("/etc/hostname");
   std::ofstream("/etc/hostname") << host_.name() << "\n";
 }

@@ -23,6 +23,7 @@
 #include "sim/linux/machine/split_overlay.h"
 #include "sim/linux/protocol/host_protocol.h"
 #include "sim/linux/protocol/lines.h"
+#include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/linux_numbers.h"
 #include "sim/linux/supervisor/machine_probe.h"
 
@@ -102,7 +103,7 @@ void mount_devices() {
 }
 
 // A process may change its own files in /proc, but not the settings of the kernel.
-void mount_kernel_files() {
+void mount_kernel_files(bool has_containers) {
   require(change_mounts("/proc", 0, kReadOnly), "mount /proc");
   for (const std::string name : {"sys", "sysrq-trigger", "irq", "bus", "fs", "acpi", "scsi"}) {
     const std::string path = "/proc/" + name;
@@ -115,6 +116,9 @@ void mount_kernel_files() {
     fs::create_directories(fs::path(path).parent_path());
     inputs::write_file(path, text + "\n");
   }
+  if (!has_containers) return;
+  fs::create_directories(kCgroupFolder);
+  for (const auto& [name, text] : cgroup_files()) inputs::write_file(kCgroupFolder + name, "");
 }
 
 // Packages expect their folders in /run, such as /run/postgresql.
@@ -185,7 +189,7 @@ void leave_machine(const std::vector<HostLayout>& servers) {
   require(::unshare(CLONE_NEWNS) == 0 && change_mounts("/", kReadOnly | kNoDevices, 0, kRecursive),
           "create a user namespace");
   mount_devices();
-  mount_kernel_files();
+  mount_kernel_files(std::ranges::any_of(servers, [](auto& one) { return !!one.container; }));
   mount_run(std::ssize(servers));
   for (const std::string& folder : temporary_folders()) mount_temporary(folder);
   mount_names(servers);

@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "nodes/base/hash.h"
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/host.h"
 
@@ -14,7 +13,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// For a path that began at an open folder.
+// For the path of an open folder.
 std::string with_own_ids(const Program& program, const fs::path& path) {
   fs::path own;
   for (const std::string part : path) {
@@ -27,14 +26,31 @@ std::string with_own_ids(const Program& program, const fs::path& path) {
   return own;
 }
 
+// The kernel would find its own ids and files after a link such as /etc/mtab. It finds the right
+// descriptors of the process itself.
+std::string follow_into_proc(const std::string& path) {
+  constexpr int kLinksMax = 8;
+  fs::path next = path;
+  std::error_code is_no_link;
+  for (int i = 0; i < kLinksMax; ++i) {
+    next = (next.parent_path() / fs::read_symlink(next, is_no_link)).lexically_normal();
+    if (is_no_link || next.native().contains("self/fd")) break;
+    if (next.native().starts_with("/proc/")) return next;
+  }
+  return path;
+}
+
 }  // namespace
 
-std::optional<std::string> path_in_proc(const Program& program, std::string path,
-                                        bool was_relative) {
+std::optional<std::string> path_in_proc(const Program& program, const Thread& thread, int folder,
+                                        const std::string& given, bool follows_link) {
+  std::string path = given.starts_with('/') ? "" : absolute_path(thread, folder, "");
+  if (path.starts_with("/proc/")) path = with_own_ids(program, path);
+  path += given;
   if (path.starts_with(kProcLists)) path.erase(0, path.find("/proc"));
-  if (!(path + "/").starts_with("/proc/")) return std::nullopt;
-  path = fs::path(path + "/").lexically_normal().parent_path();
-  return was_relative ? with_own_ids(program, path) : path;
+  if (follows_link && !path.starts_with("/proc/")) path = follow_into_proc(path);
+  if (!(path + "/").starts_with("/proc/") && !is_in_cgroups(program, path)) return std::nullopt;
+  return fs::path(path + "/").lexically_normal().parent_path();
 }
 
 std::string list_ids(const Program& program, const Thread* owner) {
@@ -55,13 +71,19 @@ std::string list_ids(const Program& program, const Thread* owner) {
   return folder;
 }
 
-std::optional<std::string> text_of_host_file(Program& program, const Thread& reader,
+std::optional<std::string> text_of_host_file(const Host& host, const Thread* owner,
                                              const std::string& name) {
-  if (name == "/mounts") return "/dev/root / ext4 rw,relatime 0 0\n";
-  if (name == "/mountinfo") return "1 1 8:1 / / rw,relatime - ext4 /dev/root rw\n";
-  if (name == "/sys/kernel/hostname") return program.host->name() + "\n";
-  if (name != "/sys/kernel/random/uuid") return std::nullopt;
-  return uuid_line(hash_name(program.scheduler.random_bytes(reader.process, 16)));
+  for (const auto& model : host.models) {
+    if (auto text = model->text_in_proc(owner, name)) return text;
+  }
+  if (name == "/sys/kernel/hostname") return host.name() + "\n";
+  if (owner != nullptr && name == "/cgroup") return "0::/\n";
+  if (owner != nullptr || name != "/cgroups") return std::nullopt;
+  // Java takes the hierarchy 0 for the sign of version 2.
+  std::string text = "#subsys_name\thierarchy\tnum_cgroups\tenabled\n";
+  for (const char* controller : {"cpuset", "cpu", "cpuacct", "blkio", "memory", "pids"})
+    text += fmt::format("{}\t0\t1\t1\n", controller);
+  return text;
 }
 
 }  // namespace plumbline::supervisor

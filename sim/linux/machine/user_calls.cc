@@ -12,10 +12,6 @@ namespace {
 
 constexpr unsigned kKeep = ~0U;
 
-bool is_privileged(const Thread& thread) {
-  return thread.settings.user.effective == 0 || thread.settings.keeps_privileges;
-}
-
 void change_ids(const Thread& thread, Identity& ids, Identity wanted) {
   const auto choose = [&](unsigned id, unsigned old) {
     if (id == kKeep) return old;
@@ -84,6 +80,10 @@ std::optional<long> answer_about_user(Thread& thread, const Call& call) {
 }
 
 }  // namespace
+
+bool is_privileged(const Thread& thread) {
+  return thread.settings.user.effective == 0 || thread.settings.keeps_privileges;
+}
 
 bool handle_user_call(Program& program, Thread& thread, const Call& call) {
   const std::optional<long> answer = answer_about_user(thread, call);

@@ -96,6 +96,7 @@ class Network {
 
   Ip ip() const { return ip_of_node(host_.node, host_.layouts); }
   bool is_own(Ip address) const { return address == ip() || is_loopback(address); }
+  const std::map<std::uint64_t, IpSocket*>& active() const { return active_; }
   IpSocket& create(int family, int type);
   // Joins the socket to a new Unix socket of the thread.
   void attach(IpSocket& socket, const Thread& thread, int descriptor);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,9 @@ std::string address_bytes(int family, Endpoint endpoint);
 bool handle_tcp_call(const SocketCall& call);       // tcp_calls.cc
 bool handle_datagram_call(const SocketCall& call);  // datagram_calls.cc: UDP and netlink
 bool handle_ip_option(const SocketCall& call);      // ip_options.cc
+
+// net_files.cc: `name` is below /proc.
+std::optional<std::string> text_of_net_file(Network& network, const std::string& name);
 
 // interfaces.cc: `lo`, and `eth0` with the address `own`.
 bool handle_interface_ioctl(Thread& thread, const Call& call, Ip own);

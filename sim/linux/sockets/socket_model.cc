@@ -106,6 +106,9 @@ class SocketModel : public Model {
   }
   void take(const Note& note) override { network_.take(note); }
   void settle() override { network_.poll(); }
+  std::optional<std::string> text_in_proc(const Thread*, const std::string& name) override {
+    return text_of_net_file(network_, name);
+  }
   void after_kill() override { network_.close_all(); }
   void follow_fork(const Renumbering& numbers) override {
     network_.follow_fork(numbers);

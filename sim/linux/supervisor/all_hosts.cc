@@ -226,6 +226,11 @@ void AllHosts::start(const BeginStep& step, const process_note::Start& start) {
     kernels_.erase(step.node);
     shared_.enter_new_host();
     kernels_.emplace(step.node, Kernel{start.boot, start.seed});
+  } else if (step.node <= open_.servers && open_.layouts.at(step.node - 1).container) {
+    // A container has new namespaces and ids, but its machine is the same.
+    Kernel& old = kernels_.at(step.node);
+    shared_.enter_new_host();
+    old = {.boot = old.boot, .boot_id = old.boot_id, .last_reading = old.last_reading};
   }
   Kernel& kernel = kernels_.at(step.node);
   kernel.namespaces.enter_with_own_mounts();

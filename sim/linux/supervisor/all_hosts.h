@@ -16,7 +16,8 @@ namespace plumbline::supervisor {
 // All hosts of a run: their steps, and their starts and ends.
 //
 // A kill ends an Incarnation: the processes, and the mounts that show the simulated disk. All else
-// that Linux holds for the host is in its Kernel, which only a loss of power replaces.
+// that Linux holds for the host is in its Kernel, which only a loss of power replaces. A container
+// gets a new one at each start, with the same boot and the same clock.
 //
 // One process serves all hosts of a run, one step at a time. process_notes.h has the order of the
 // notes. An ordinary step enters the host's namespaces, sets its clocks, gives each note to the

@@ -4,6 +4,7 @@
 
 #include <csignal>
 #include <ctime>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -92,14 +93,20 @@ void open_in_proc(Program& program, Thread& thread, const Call& call, int index,
 void refuse_named_pipe(const Thread& thread, int folder, const std::string& path);
 
 // proc_folder.cc: /proc on a host.
-// The plain form of an absolute path, with the program's ids, if it leads into /proc.
-std::optional<std::string> path_in_proc(const Program& program, std::string path,
-                                        bool was_relative);
+// The plain form of the path, with the program's ids, if it leads into /proc or to cgroups.
+std::optional<std::string> path_in_proc(const Program& program, const Thread& thread, int folder,
+                                        const std::string& given, bool follows_link);
 // Returns a folder that lists the threads of the owner's process, or without one all processes.
 std::string list_ids(const Program& program, const Thread* owner);
-// `name` is below /proc, or below the folder of a process.
-std::optional<std::string> text_of_host_file(Program& program, const Thread& reader,
+// The arguments are those of Model::text_in_proc().
+std::optional<std::string> text_of_host_file(const Host& host, const Thread* owner,
                                              const std::string& name);
+
+// cgroup_files.cc: the control group of a container.
+inline constexpr const char* kCgroupFolder = "/sys/fs/cgroup/";
+const std::map<std::string, std::string>& cgroup_files();
+bool is_in_cgroups(const Program& program, const std::string& path);
+std::optional<std::string> text_of_cgroup_file(const Program& program, const std::string& path);
 
 // machine_files.cc: the files of /proc and /sys that have a model. Others have no text.
 std::optional<std::string> text_of_machine_file(const Program& program, const std::string& path);
@@ -119,6 +126,7 @@ void translate_id_at(const Program& program, const Thread& thread, Word address)
 
 // user_calls.cc, ipc_calls.cc: on a host, pretended users, and System V's memory and semaphores.
 bool handle_user_call(Program& program, Thread& thread, const Call& call);
+bool is_privileged(const Thread& thread);
 bool handle_ipc_call(Program& program, Thread& thread, const Call& call);
 
 // signal_calls.cc: sends signals.
@@ -128,7 +136,7 @@ void signal_process(Program& program, ThreadId process, int signal);
 // Sends the signal for the end of a child, and wakes no thread.
 void send_notice(const Program& program, const Family::Notice& notice);
 // Fills in what SIGCHLD and waitid report about a child that has ended with this status.
-void describe_end(siginfo_t& info, ThreadId child, int status);
+void describe_end(const Program& program, siginfo_t& info, ThreadId child, int status);
 // These two correct what the kernel has reported about signals; the second, through a signalfd.
 void translate_signal(Program& program, siginfo_t& info);
 void translate_signal_records(Program& program, const Thread& thread, Word address, Word size);

@@ -37,6 +37,11 @@ class Model {
   // A command is about to print on its standard output, or to end.
   virtual void before_output() {}
   virtual std::optional<Nanos> next_deadline() const { return std::nullopt; }
+  // If this model has that file. `name` is below the folder of `owner` in /proc, or below /proc.
+  virtual std::optional<std::string> text_in_proc(const Thread* /*owner*/,
+                                                  const std::string& /*name*/) {
+    return std::nullopt;
+  }
   // Before the host's processes are killed. Its notes still arrive.
   virtual void shut_down() {}
   // After that kill, which has closed their descriptors. These notes arrive too.

@@ -18,7 +18,6 @@
 #include "nodes/base/assert.h"
 #include "sim/linux/descriptors/close_from.h"
 #include "sim/linux/descriptors/exec_words.h"
-#include "sim/linux/machine/fixed_machine.h"
 #include "sim/linux/protocol/lines.h"
 #include "sim/linux/supervisor/own_traps.h"
 
@@ -42,7 +41,7 @@ constexpr int kFilterFailed = 255;
   const sigset_t none{};
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
   for (const int resource : kEnforcedLimits)
-    set_soft_limit(0, resource, fixed_limits()[resource].rlim_cur);
+    set_soft_limit(0, resource, invocation.limits[resource].rlim_cur);
   set_soft_limit(0, RLIMIT_CORE, 0);
   ::umask(022);
   std::vector<char*> variables = descriptors::pointers_to(invocation.environment);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/linux/machine/fixed_machine.h"
 #include "sim/linux/supervisor/children.h"
 #include "sim/linux/supervisor/filter.h"
 #include "sim/linux/supervisor/tracee.h"
@@ -23,6 +24,7 @@ struct Invocation {
   std::string folder = {};  // or empty for that of the supervisor
   bool logs_stdout = false;
   bool leaves_group = true;  // of the supervisor, which may get signals from a terminal
+  Limits limits = fixed_limits();
 };
 
 // Of a real process, or with 0 of this one, up to its hard limit.

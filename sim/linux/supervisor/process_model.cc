@@ -16,6 +16,15 @@
 namespace plumbline::supervisor {
 namespace {
 
+// Docker's soft limit of files has been either of these two. Programs size their tables by it.
+Limits limits_of_container(const ContainerLayout& container) {
+  Limits limits = fixed_limits();
+  limits[RLIMIT_NOFILE] = {1'024, 1'048'576};
+  limits[RLIMIT_NPROC] = {RLIM_INFINITY, RLIM_INFINITY};
+  for (const auto& [resource, soft, hard] : container.limits) limits.at(resource) = {soft, hard};
+  return limits;
+}
+
 class ProcessModel : public Model {
  public:
   explicit ProcessModel(Host& host) : host_(host), program_(host.program) {}
@@ -44,12 +53,11 @@ class ProcessModel : public Model {
  private:
   bool handle_open(Thread& thread, const Call& call, int index) {
     const std::string given = thread.read_text(call.args[index]);
-    const std::string path = absolute_path(thread, index == 0 ? AT_FDCWD : call.int_arg(0), given);
-    if (const auto in_proc = path_in_proc(program_, path, path != given)) {
-      open_in_proc(program_, thread, call, index, *in_proc);
-      return true;
-    }
-    return false;
+    const bool has_flags = call.number == SYS_open || call.number == SYS_openat;
+    const auto path = path_in_proc(program_, thread, index == 0 ? AT_FDCWD : call.int_arg(0), given,
+                                   !has_flags || (call.args[index + 1] & O_NOFOLLOW) == 0);
+    if (path) open_in_proc(program_, thread, call, index, *path);
+    return path.has_value();
   }
 
   void start(const process_note::Launch& launch) {
@@ -67,12 +75,16 @@ class ProcessModel : public Model {
                                         error.message() + "; choose another folder"};
     }
     HostUser user;
+    const ContainerLayout container =
+        host_.is_container() ? *host_.layout().container : ContainerLayout();
+    if (host_.is_container()) invocation.limits = limits_of_container(container);
     if (!launch.user.empty() || host_.has_image()) {
-      user = find_host_user(launch.user);
+      user = find_host_user(launch.user, container.groups);
       if (std::ranges::none_of(launch.environment,
                                [](auto& one) { return one.starts_with("HOME="); }))
         invocation.environment.push_back("HOME=" + user.home);
     }
+    user.settings.limits = invocation.limits;
     program_.start_command(launch.command, invocation, launch.salt);
     for (auto& [id, thread] : program_.threads) {
       if (thread.command == launch.command) thread.settings = user.settings;

@@ -33,6 +33,9 @@ constexpr long kRestartAlways = -513;   // ERESTARTNOINTR
 constexpr long kRestartLater = -516;    // ERESTART_RESTARTBLOCK
 
 constexpr Word kIgnoredByDefault = (1 << SIGCHLD | 1 << SIGCONT | 1 << SIGURG | 1 << SIGWINCH) >> 1;
+constexpr Word kOfCrash = (Word{1} << SIGSYS | 1 << SIGSEGV | 1 << SIGBUS | 1 << SIGFPE |
+                           1 << SIGILL | 1 << SIGABRT | 1 << SIGTRAP) >>
+                          1;
 
 // An interrupt comes only after much CPU time, so it never finds these calls asleep, and otherwise
 // they do not look at signals. A read arrives here only for a file that never blocks.
@@ -349,9 +352,11 @@ std::string Tracee::read_text(Word address) const {
   }
 }
 
+Word Tracee::ignored_by_default() const { return is_of_init ? ~kOfCrash : kIgnoredByDefault; }
+
 bool Tracee::has_signal() const {
   const SignalMasks masks = signal_masks(tid_);
-  const Word ignored = masks.ignored | (kIgnoredByDefault & ~masks.caught);
+  const Word ignored = masks.ignored | (ignored_by_default() & ~masks.caught);
   return (masks.pending & ~masks.blocked & ~ignored) != 0;
 }
 
@@ -366,7 +371,7 @@ bool Tracee::is_ignored_or_pending(int signal) const {
 
 bool Tracee::is_fatal(int signal) const {
   const SignalMasks masks = signal_masks(tid_);
-  return ~(masks.caught | masks.ignored | kIgnoredByDefault) >> (signal - 1) & 1;
+  return ~(masks.caught | masks.ignored | ignored_by_default()) >> (signal - 1) & 1;
 }
 
 std::string Tracee::path_of(int descriptor) const {

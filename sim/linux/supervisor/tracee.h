@@ -160,6 +160,8 @@ class Tracee {
 
   // An exec turns the trap off, and the next stop at a call turns it on.
   bool traps_cpuid = false;
+  // Without a handler, process 1 ignores each signal. Only those of a crash still end it.
+  bool is_of_init = false;
   std::optional<Patience> patience = {};
   Observer* observer = nullptr;
   // Set when the thread changes the action for SIGCHLD. /proc does not show SA_NOCLDWAIT.
@@ -167,6 +169,7 @@ class Tracee {
   std::optional<SignalAction> new_trap_action = {};  // the same for SIGTRAP
 
  private:
+  Word ignored_by_default() const;
   void begin_watched_call();
   long replace_call(const Call& call, bool may_block);
   void start(int request, int signal);

@@ -36,9 +36,9 @@ void Family::attach(Member& child, ThreadId parent, ThreadId thread) {
   child.place_in_list = ++attachments_;
 }
 
-void Family::start(ThreadId process) {
+void Family::start(ThreadId process, ThreadId parent) {
   PLUMB_ASSERT(!contains(process));
-  members_[process] = {.group = process, .session = process};
+  members_[process] = {.parent = parent, .group = process, .session = process};
 }
 
 void Family::fork(ThreadId parent, ThreadId thread, ThreadId child, int exit_signal) {
@@ -66,7 +66,7 @@ void Family::end_thread(ThreadId process, ThreadId thread) {
 
 void Family::report_end(ThreadId zombie, std::vector<Notice>& notices) {
   const Member& child = at(zombie);
-  const ChildAction action = child.parent == kInit          ? ChildAction::kIgnores
+  const ChildAction action = !contains(child.parent)        ? ChildAction::kIgnores
                              : child.exit_signal == SIGCHLD ? at(child.parent).child_action
                                                             : ChildAction::kWaits;
   if (action != ChildAction::kIgnores && child.exit_signal != 0)
@@ -77,7 +77,8 @@ void Family::report_end(ThreadId zombie, std::vector<Notice>& notices) {
 std::vector<Family::Notice> Family::end(ThreadId process, int status) {
   PLUMB_ASSERT(!is_zombie(process));
   ThreadId reaper = at(process).parent;
-  while (reaper != kInit && !at(reaper).is_subreaper) reaper = at(reaper).parent;
+  while (contains(reaper) && !at(reaper).is_subreaper) reaper = at(reaper).parent;
+  if (!contains(reaper)) reaper = kInit;
   std::vector<Notice> notices;
   for (const ThreadId id : children_of(process, process)) {
     Member& orphan = members_.at(id);

@@ -19,12 +19,12 @@ namespace plumbline::supervisor {
 // wait it is a *zombie*, which still belongs to its group and its session.
 //
 // Invariants
-//  1. The parent of a member is kInit or a member that has not ended.
-//  2. A child of kInit is never a zombie.
+//  1. The parent of a member is kInit, 0, or a member that has not ended.
+//  2. A process whose parent is no member leaves no zombie.
 //  3. All members of a group are in the same session.
 class Family {
  public:
-  // The parent of commands and of orphans. It is no member.
+  // The parent of orphans. It is a member only in a container, whose server it is.
   static constexpr ThreadId kInit = 1;
 
   // What a process has chosen for SIGCHLD. The last two leave no zombies.
@@ -73,7 +73,7 @@ class Family {
   std::vector<ThreadId> members_of_group(ThreadId group) const;
 
   // The first process of a command leads a session of its own.
-  void start(ThreadId process);
+  void start(ThreadId process, ThreadId parent = kInit);
   void fork(ThreadId parent, ThreadId thread, ThreadId child, int exit_signal);
   // For a process of another Family, with all its relatives.
   void adopt(ThreadId process, const Member& member) {

@@ -75,7 +75,7 @@ void wait_for_child(Program& program, Thread& thread, const Call& call) {
   if (call.args[2] == 0) return;
   auto info = thread.load<siginfo_t>(call.args[2]);
   info.si_signo = SIGCHLD;
-  describe_end(info, found.zombie, found.status);
+  describe_end(program, info, found.zombie, found.status);
   thread.store(call.args[2], info);
 }
 

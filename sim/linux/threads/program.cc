@@ -33,8 +33,10 @@
 namespace plumbline::supervisor {
 namespace {
 
-// Linux has no ids this large, so an id of the program never names a real process.
+// Linux has no ids this large, so none of them names a real process.
 constexpr ThreadId kIdMin = 5'000'000;
+// In a container, other commands take their ids from here on, and so change none of the server's.
+constexpr ThreadId kIdMinBesideServer = 10'000;
 // A thread that makes more lookups in a row waits for a file, so the time has to pass.
 constexpr int kLookupsMax = 4'096;
 constexpr std::int64_t kCallsBetweenBursts = 300;
@@ -90,6 +92,14 @@ ThreadId Program::unused_id(ThreadId lowest) const {
   return lowest;
 }
 
+ThreadId Program::first_id(CommandId command, std::uint64_t draw) {
+  if (host == nullptr || !host->is_container())
+    return unused_id(kIdMin + static_cast<int>(draw % kIdMin));
+  if (server == 0 && host->roles.at(command) == Role::kServer)
+    return server = Family::kInit + (host->layout().container->has_init ? 1 : 0);
+  return unused_id(std::max(kIdMinBesideServer, real_pids.empty() ? 0 : real_pids.rbegin()->first));
+}
+
 void Program::add_process(ThreadId id, pid_t real) {
   if (const ThreadId ended = id_of(real)) real_pids[ended] = kIdMin;
   real_pids[id] = real;
@@ -103,13 +113,16 @@ void Program::start_command(CommandId command, const Invocation& invocation, std
                                                       : Passing::kOfHost;
   const Tracee first =
       launch(invocation, streams.standard[command].ends_of_program(), children, passing);
-  const ThreadId id = unused_id(kIdMin + static_cast<int>(draw % kIdMin));
+  const ThreadId id = first_id(command, draw);
   commands_[command] = {id, id};
   add_process(id, first.tid());
-  family.start(id);
+  const bool is_child_of_init =
+      host == nullptr || !host->is_container() || (id == server && id != Family::kInit);
+  family.start(id, is_child_of_init ? Family::kInit : 0);
   scheduler.add(id);
   Thread& thread = threads.emplace(id, Thread{first, id, id}).first->second;
   thread.command = command;
+  thread.is_of_init = id == Family::kInit;
   thread.started = scheduler.now();
   if (strace) strace->note_start(id, invocation.words);
   on_exec(thread);
@@ -150,7 +163,12 @@ void Program::signal_command(CommandId command, int signal) {
   for (const auto& [id, thread] : threads) {
     if (thread.command == command) processes.insert(thread.process);
   }
+  if (processes.contains(server) && signal != SIGSTOP && signal != SIGCONT) processes = {server};
   for (const ThreadId process : processes) signal_process(*this, process, signal);
+}
+
+void Program::kill_all() {
+  while (!threads.empty()) signal_process(*this, threads.begin()->first, SIGKILL);
 }
 
 void Program::remove_command(CommandId command) {
@@ -333,6 +351,7 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
       shares_memory ? thread.breakpoints : std::make_shared<Breakpoints>(*thread.breakpoints);
   child.trap_action = threads.at(thread.process).trap_action;
   child.traps_cpuid = thread.traps_cpuid;
+  child.is_of_init = thread.is_of_init && (flags & CLONE_THREAD) != 0;
   child.settings = thread.settings;
   child.creator = flags & CLONE_THREAD ? thread.creator : thread.id;
   if ((flags & CLONE_THREAD) == 0) {
@@ -389,6 +408,10 @@ void Program::on_signal(Thread& thread, int signal) {
   if (signal == SIGSEGV && info.si_code == SI_KERNEL && emulate_instruction(*this, thread)) return;
   if (signal == SIGTRAP && info.si_code == SI_KERNEL && answer_processor_query(thread)) return;
   translate_signal(*this, info);
+  if (thread.is_of_init && !thread.has_handler(signal)) {
+    const bool is_from_other = info.si_code <= 0 && info.si_pid != thread.process;
+    if (is_from_other || !thread.is_fatal(signal)) return;
+  }
   ::ptrace(PTRACE_SETSIGINFO, thread.tid(), 0, &info);
   note_signal(*this, thread, info);
   if ((host != nullptr || !is_first_process(thread)) && thread.is_fatal(signal))
@@ -460,15 +483,20 @@ void Program::end_process(ThreadId process, int status) {
   } else if (const auto stacks = crash_of_child(*this, first, status); stacks && host != nullptr) {
     host->send(process_note::ChildCrashed{first.command, status, *stacks});
   }
+  if (const unsigned user = user_of(process); user != 0) users_of_ended_[process] = user;
   const ThreadId parent = family.at(process).parent;
   clear_process(process);
   remove_thread(process);
   std::erase_if(timers, [&](const auto& timer) { return timer.second.process == process; });
-  for (const Family::Notice& notice : family.end(process, status)) send_notice(*this, notice);
+  for (const Family::Notice& notice : family.end(process, status)) {
+    send_notice(*this, notice);
+    if (notice.parent != parent) interrupt_process(notice.parent);
+  }
   interrupt_process(parent);
   scheduler.wake({Event::kExec, process});
   scheduler.wake({Event::kChild});
   scheduler.wake({Event::kFiles});
+  if (process == server) kill_all();
 }
 
 bool Program::interrupt(const Thread& thread) {
@@ -508,6 +536,12 @@ ThreadId Program::id_of(pid_t process) const {
 pid_t Program::real_id(ThreadId id) const {
   if (id <= 0) return id;
   return threads.contains(id) ? threads.at(id).tid() : kIdMin;
+}
+
+unsigned Program::user_of(ThreadId process) const {
+  if (host == nullptr) return ::getuid();
+  if (threads.contains(process)) return threads.at(process).settings.user.real;
+  return users_of_ended_.contains(process) ? users_of_ended_.at(process) : 0;
 }
 
 Nanos Program::cpu_time_of(ThreadId process) const {

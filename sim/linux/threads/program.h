@@ -169,7 +169,7 @@ class Program {
   // For a host, at first without a command.
   Program(std::uint64_t seed, Children& all_children);
 
-  // `draw` decides the ids of its processes. Throws Stopped.
+  // `draw` decides the ids of its processes, except in a container. Throws Stopped.
   void start_command(CommandId command, const Invocation& invocation, std::uint64_t draw);
   // In its place: adds one thread of a copied command. The first one is that of the first process.
   void adopt(CommandId command, Thread thread, const Family::Member& process);
@@ -178,6 +178,7 @@ class Program {
   void follow_fork(const std::map<pid_t, pid_t>& copies, const Renumbering& numbers);
   void signal_command(CommandId command, int signal);
   void remove_command(CommandId command);
+  void kill_all();
   bool is_first_process(const Thread& thread) const;
   void pass_output(CommandId command, FileKind stream, std::string bytes);
 
@@ -203,6 +204,12 @@ class Program {
   // The kernel's id for a thread or a process that has not ended. For any other positive id it
   // returns one that the kernel never uses, so that no call reaches a stranger.
   pid_t real_id(ThreadId id) const;
+  // The init of a container is no process of its own, and its id stands for the server.
+  ThreadId process_named(ThreadId id) const {
+    return id == Family::kInit && server != 0 ? server : id;
+  }
+  // Its real user, also after its end.
+  unsigned user_of(ThreadId process) const;
   Nanos cpu_time_of(ThreadId process) const;
   std::shared_ptr<Descriptor> copy_of(const Thread& thread, int descriptor) {
     return streams.copy_of(real_pids.at(thread.process), descriptor);
@@ -220,6 +227,7 @@ class Program {
   Spins spins;
   std::map<ThreadId, Thread> threads;
   Family family;
+  ThreadId server = 0;  // only in a container, which ends with this process
   std::map<int, SignalTimer> timers;
   std::map<ino_t, Socket> sockets;
   MachineLocks machine_locks;
@@ -246,6 +254,7 @@ class Program {
 
   void check_invariants() const;
   ThreadId unused_id(ThreadId lowest) const;
+  ThreadId first_id(CommandId command, std::uint64_t draw);
   void add_process(ThreadId id, pid_t real);
   std::optional<ThreadId> next_thread();
   void end_command(CommandId command, int status) const;
@@ -261,7 +270,8 @@ class Program {
 
   std::uint64_t salt_ = 0;  // differs between nodes, and between the starts of a node
   std::map<CommandId, Ids> commands_;
-  std::map<ThreadId, int> death_signals_;  // that are due, by process
+  std::map<ThreadId, unsigned> users_of_ended_;  // except for root
+  std::map<ThreadId, int> death_signals_;        // that are due, by process
 };
 
 }  // namespace plumbline::supervisor

@@ -22,6 +22,16 @@ bool changes_pause(const Program& program, int signal) {
   return program.host != nullptr && (signal == SIGSTOP || signal == SIGCONT);
 }
 
+bool may_signal(const Program& program, const Thread& sender, ThreadId receiver, int signal) {
+  if (!program.threads.contains(receiver) || is_privileged(sender)) return true;
+  const Thread& other = program.threads.at(receiver);
+  const Identity from = sender.settings.user, to = other.settings.user;
+  const auto session = [&](const Thread& one) { return program.family.at(one.process).session; };
+  return other.process == sender.process || from.real == to.real || from.real == to.saved ||
+         from.effective == to.real || from.effective == to.saved ||
+         (signal == SIGCONT && session(sender) == session(other));
+}
+
 // Sends the signal to `processes`, or only to their thread `receiver`. `calls` do that with the
 // kernel's ids. There are none if only zombies get the signal.
 void send_signal(Program& program, Thread& thread, const std::vector<Call>& calls, int signal_index,
@@ -39,7 +49,10 @@ void send_signal(Program& program, Thread& thread, const std::vector<Call>& call
     result = thread.is_before_call() ? thread.attempt(made) : thread.attempt_next(made);
   }
   if (result != 0 || signal == 0) return;
-  for (const ThreadId process : processes) {
+  for (const ThreadId named : processes) {
+    if (named == Family::kInit && is_modelled && signal != SIGCONT) continue;
+    const ThreadId process = program.process_named(named);
+    if (!program.threads.contains(process)) continue;  // it has ended with its container
     if (is_modelled) {
       signal_process(program, process, signal);
     } else if (receiver != 0) {
@@ -53,20 +66,33 @@ void send_signal(Program& program, Thread& thread, const std::vector<Call>& call
 
 // The arguments before the signal are ids, and the last of them names the receiver.
 void signal_one(Program& program, Thread& thread, Call call, int signal_index, bool is_for_thread) {
-  const ThreadId id = call.int_arg(signal_index - 1);
+  const ThreadId named = call.int_arg(signal_index - 1), id = program.process_named(named);
   if (program.family.is_zombie(id) && call.int_arg(0) == id)
     return send_signal(program, thread, {}, signal_index, {});
-  for (int i = 0; i < signal_index; ++i) call.args[i] = program.real_id(call.int_arg(i));
+  fail_unless(may_signal(program, thread, id, call.int_arg(signal_index)), EPERM);
+  for (int i = 0; i < signal_index; ++i)
+    call.args[i] = program.real_id(program.process_named(call.int_arg(i)));
   std::vector<ThreadId> processes;
-  if (program.threads.contains(id)) processes = {program.threads.at(id).process};
+  if (program.threads.contains(id))
+    processes = {named != id ? named : program.threads.at(id).process};
   send_signal(program, thread, {call}, signal_index, processes, is_for_thread ? id : 0);
 }
 
 void signal_group(Program& program, Thread& thread, const Call& call) {
   const ThreadId id = -std::max(call.int_arg(0), -INT_MAX);
-  if (id == 1) throw refused("kill for all processes", "name one process or one group");
-  const std::vector<ThreadId> members =
+  if (id == 1 && program.server == 0)
+    throw refused("kill for all processes", "name one process or one group");
+  std::vector<ThreadId> members =
       program.family.members_of_group(id == 0 ? program.family.at(thread.process).group : id);
+  if (id == 1) members.clear();
+  for (const auto& [other, one] : program.threads) {
+    if (id == 1 && other == one.process && other != thread.process && other != Family::kInit)
+      members.push_back(other);
+  }
+  const auto is_denied = [&](ThreadId one) {
+    return !may_signal(program, thread, one, call.int_arg(1));
+  };
+  fail_unless(std::erase_if(members, is_denied) == 0 || !members.empty(), EPERM);
   if (members.empty()) return signal_one(program, thread, call.with(0, INT_MAX), 1, false);
   std::vector<ThreadId> processes;
   std::vector<Call> calls;
@@ -107,10 +133,10 @@ void send_notice(const Program& program, const Family::Notice& notice) {
   ::syscall(SYS_rt_sigqueueinfo, program.real_id(notice.parent), notice.signal, &info);
 }
 
-void describe_end(siginfo_t& info, ThreadId child, int status) {
+void describe_end(const Program& program, siginfo_t& info, ThreadId child, int status) {
   info.si_code = WIFEXITED(status) ? CLD_EXITED : WCOREDUMP(status) ? CLD_DUMPED : CLD_KILLED;
   info.si_pid = child;
-  info.si_uid = ::getuid();
+  info.si_uid = program.user_of(child);
   info.si_status = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
   info.si_utime = info.si_stime = 0;
 }
@@ -125,11 +151,12 @@ void translate_signal(Program& program, siginfo_t& info) {
     info = {.si_signo = info.si_signo, .si_code = SI_KERNEL};
   } else if (info.si_code == SI_USER || info.si_code == SI_TKILL) {
     info.si_pid = program.id_of(info.si_pid);
+    info.si_uid = program.user_of(info.si_pid);
     // A shell or a job scheduler may pause the whole run.
     if (info.si_pid == 0 && info.si_signo != SIGSTOP && info.si_signo != SIGCONT)
       throw killed_from_outside(info.si_signo);
   } else if (info.si_code == kCodeOfNotice) {
-    describe_end(info, info.si_pid, info.si_int);
+    describe_end(program, info, info.si_pid, info.si_int);
   }
 }
 
@@ -146,6 +173,7 @@ void translate_signal_records(Program& program, const Thread& thread, Word addre
       record = {
           .ssi_signo = record.ssi_signo, .ssi_uid = info.si_uid, .ssi_status = info.si_status};
     if (is_of_timer) record.ssi_overrun = info.si_overrun;
+    if (info.si_code == SI_USER || info.si_code == SI_TKILL) record.ssi_uid = info.si_uid;
     if (!is_of_timer) record.ssi_pid = info.si_pid;
     record.ssi_code = info.si_code;
     record.ssi_utime = record.ssi_stime = 0;

@@ -54,8 +54,9 @@ class Machine(Hosted):
             self.assertCountEqual(lines, ["sh", "sleep"])
 
     def test_a_file_of_proc_exists_only_if_it_can_be_opened(self):
-        shown = ["meminfo", "mounts", "self/mountinfo", "self/status", "self/cmdline"]
-        names = " ".join([*shown, "vmstat", "self/cgroup", "$$/io", "thread-self/sched"])
+        shown = ["meminfo", "mounts", "self/mountinfo", "self/status", "self/cmdline",
+                 "self/cgroup", "cgroups", "net/tcp6", "self/net/dev"]
+        names = " ".join([*shown, "vmstat", "net/snmp", "$$/io", "thread-self/sched"])
         for probe in ("test -e /proc/$f", "test -r /proc/$f", "cat /proc/$f >/dev/null 2>&1"):
             self.assertEqual(self.output(f"1:for f in {names}; do {probe} && echo $f; done; :"),
                              shown, probe)

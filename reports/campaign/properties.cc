@@ -71,6 +71,10 @@ std::string Properties::headline() const {
 std::string Properties::text(std::uint64_t seeds) const {
   if (all_.empty()) return {};
   std::vector<Property> shown = sorted();
+  // A few seeds reach few test commands of many, and the headline counts the others.
+  std::erase_if(shown, [](const Property& one) {
+    return !one.must_hit && one.status() == Property::Status::kNeverReached;
+  });
   shown.resize(std::min(shown.size(), kPropertiesInTerminal));
   std::size_t width = 0, kind_width = 0;
   for (const Property& one : shown) {

@@ -116,6 +116,11 @@ Status check_simulated_faults(const scenarios::Systems& systems, const Scenario&
       return refuse_faults(scenario, "without an unchanged server", {FaultKind::kCrashAtCall},
                            "it needs sim --server");
     }
+    if (kinds.contains(FaultKind::kReplace) || kinds.contains(FaultKind::kUpgrade)) {
+      return refuse_faults(scenario, "here", kinds,
+                           "replace needs a Compose file, and upgrade also a service with the "
+                           "label plumbline.upgrade");
+    }
     if (scenario.subject().has_hosts && !kinds.empty())
       return refuse_faults(scenario, "with this server", kinds,
                            "remove them, or see in any-server.md which functions they need");

@@ -216,7 +216,8 @@ Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
         {"--faults",
          "partition,kill,pause,power-loss,power-loss-all, and in some seeds "
          "disk-sync-error, disk-write-error, disk-full, disk-slow, clock-step, preempt and "
-         "crash-at-call"},
+         "crash-at-call; a Compose file also gets terminate, replace, reset-connections, delay and "
+         "upgrade"},
         {"--fault-interval", "up to 3.5"}}) {
     CLI::Option* const option = sim.get_option(name);
     const std::string of_nodes = option->get_default_str();

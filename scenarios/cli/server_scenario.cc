@@ -58,11 +58,12 @@ Status read_seconds_range(const char* option, std::string_view text, scenarios::
 
 std::int64_t whole_ms(Duration time) { return time.ns / milliseconds(1).ns; }
 
-// Starting a command costs far more than an operation of a client, so a run has a budget.
+// Starting a command costs far more than an operation of a client, so a run has a budget. Faults
+// wait for recoveries and grace periods, and so outlast --time.
 void add_commands(const ServerRun& run, Scenario& scenario) {
   const std::int64_t clients = run.clients.value_or(8);
   const std::int64_t rate = run.rate.value_or(2);
-  const std::int64_t starts = 2 * rate * (scenario.duration_ms - scenario.quiet_ms) / 1'000;
+  const std::int64_t starts = 4 * rate * (scenario.duration_ms - scenario.quiet_ms) / 1'000;
   scenario.options[scenarios::kRateOption] = rate;
   scenario.workloads = {{.kind = scenarios::kCommandsWorkload,
                          .clients = clients,
@@ -203,6 +204,10 @@ void ServerRun::complete(const harness::ServerFile& file, std::size_t targets) {
   if (!names_nodes) nodes = file.declared().nodes.value_or(nodes);
   if (targets > 0) nodes = static_cast<std::int64_t>(targets);
   if (targets > 0 && !names_faults) faults.clear();
+  if (names_faults || file.container_of(NodeId(1)) == nullptr) return;
+  faults.insert(faults.end(), {"terminate", "replace", "reset-connections", "delay"});
+  if (std::ranges::any_of(file.services(), [](const auto& one) { return !one.second.empty(); }))
+    faults.emplace_back("upgrade");
 }
 
 Result<Scenario> ServerRun::draw(const harness::ServerFile& file, std::int64_t seconds,
@@ -242,6 +247,11 @@ Result<ServerRun::Plan> ServerRun::plan(const harness::ServerFile& file,
       return Error{Errc::kInvalid, fmt::format("{} needs at least --nodes {}", name, needed)};
   }
   scenarios::Pacing pacing = scenarios::default_pacing(scenario, kinds.size());
+  // The further default kinds for containers make a run longer, and no fault shorter.
+  if (!names_faults) {
+    const std::size_t usual = std::min(kinds.size(), ServerRun().faults.size());
+    pacing.length_ms = scenarios::default_pacing(scenario, usual).length_ms;
+  }
   Status good = read_seconds_range("--fault-length", fault_length, pacing.length_ms);
   if (good) good = read_seconds_range("--fault-interval", fault_interval, pacing.interval_ms);
   if (!good) return good.error();

@@ -137,6 +137,8 @@ class Cluster {
     return false;
   }
   // Each pause needs its own end.
+  // Its next start is that of a new container. Returns false if the fault does not apply to it.
+  virtual bool plan_replacement(const Fault& /*fault*/, NodeId /*node*/) { return false; }
   virtual void pause_client(std::uint32_t /*client*/, bool /*begins*/) {}
   virtual void set_own_fault(const Fault& /*fault*/, NodeId /*node*/, bool /*begins*/) {}
   virtual bool has_own_fault_struck(const Fault& /*fault*/) const { return false; }

@@ -6,10 +6,14 @@
 #include <vector>
 
 #include "nodes/base/ids.h"
+#include "nodes/base/time.h"
 #include "nodes/base/unique_function.h"
 #include "scenarios/spec/scenario.h"
 
 namespace plumbline::scenarios {
+
+// For so long, Trigger::at_own_node waits for the probe that the run has chosen. Then any will do.
+inline constexpr Duration kChosenMomentWithin = seconds(1);
 
 // A store node has reached a probe or a marked point.
 struct Sighting {

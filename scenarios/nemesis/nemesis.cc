@@ -170,7 +170,8 @@ void Nemesis::await_moment(std::size_t index) {
 // Later faults wait for this one, so it also begins if its moment does not come.
 void Nemesis::await_trigger_briefly(std::size_t index) {
   await_trigger(index);
-  cluster_.at(cluster_.now() + kTriggerWithin, [this, index] {
+  const bool is_own = plan_[index].fault.trigger->at_own_node;
+  cluster_.at(cluster_.now() + (is_own ? kChosenMomentWithin * 2 : kTriggerWithin), [this, index] {
     if (!std::exchange(plan_[index].awaits_trigger, false)) return;
     plan_[index].fault.trigger.reset();
     end_wait();

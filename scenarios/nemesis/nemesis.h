@@ -62,6 +62,8 @@ class Nemesis {
 
   std::map<FaultKind, Tally> tallies() const;
   const Torment& torment() const { return torment_; }
+  // For a node that was still ending when its fault was over.
+  void start_if_free(NodeId node) { torment_.start_if_free(node); }
 
  private:
   struct Planned {

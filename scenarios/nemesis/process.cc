@@ -53,6 +53,16 @@ bool died_in_disk_call(const Torment& torment, const Fault& fault) {
   return torment.died_in_disk_call(fault);
 }
 
+bool start_replacement(Torment& torment, const Fault& fault) {
+  bool struck = false;
+  for (const NodeId node : torment.targets(fault)) {
+    if (!torment.cluster().plan_replacement(fault, node)) continue;
+    torment.take_down(fault.id, node, Death::kInGoodOrder);
+    struck = true;
+  }
+  return struck;
+}
+
 bool start_pause(Torment& torment, const Fault& fault) {
   bool struck = false;
   for (const NodeId node : torment.targets(fault)) struck |= torment.pause(fault.id, node);
@@ -85,6 +95,8 @@ bool has_own_struck(const Torment& torment, const Fault& fault) {
 constexpr NemesisEntry kProcessNemeses[] = {
     {FaultKind::kKill, start_death<Death::kKill>},
     {FaultKind::kTerminate, start_death<Death::kInGoodOrder>},
+    {FaultKind::kReplace, start_replacement},
+    {FaultKind::kUpgrade, start_replacement},
     {FaultKind::kKillInDiskCall, start_death_in_disk_call, died_in_disk_call},
     // The cluster has crashed the node already, so this only holds it down.
     {FaultKind::kCrashAtCall, start_death<Death::kKill>},

@@ -120,7 +120,8 @@ bool SimCluster::all_clients_done() const {
 bool SimCluster::can(FaultKind kind) const {
   return family_of(kind) != FaultFamily::kMembership && kind != FaultKind::kLeaderHunt &&
          kind != FaultKind::kSiblingDisk && kind != FaultKind::kPreempt &&
-         kind != FaultKind::kCrashAtCall;
+         kind != FaultKind::kCrashAtCall && kind != FaultKind::kReplace &&
+         kind != FaultKind::kUpgrade;
 }
 
 void SimCluster::at(TrueTime when, UniqueFunction<void()> call) {

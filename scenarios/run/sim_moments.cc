@@ -13,6 +13,7 @@
 #include "scenarios/run/holds.h"
 #include "scenarios/run/preemptions.h"
 #include "scenarios/run/sim_cluster.h"
+#include "scenarios/spec/subject.h"
 #include "sim/attempts.h"
 
 namespace plumbline::scenarios {
@@ -29,6 +30,8 @@ constexpr std::uint64_t kProbeCuePpm = 1'000'000;
 // A trigger becomes less selective while it waits, so that it fires in the end.
 constexpr std::uint64_t kTriggerPpm = 120'000;
 constexpr std::uint64_t kTriggerPpmPerMs = 150;
+constexpr std::uint64_t kOwnTriggerPpm = 500'000;  // for each occurrence
+constexpr Duration kLately = seconds(10);
 
 constexpr std::uint64_t kUnusualMarksPpm = 400'000;  // the share of marks that a fault turns on
 // Longer than callers wait before they try again on a new connection.
@@ -58,7 +61,12 @@ class SimMoments final : public Moments, private sim::Interceptor {
   ~SimMoments() override { simulation_.set_interceptor(nullptr); }
 
   void await(const Fault& fault, UniqueFunction<void(const Sighting&)> strike) override {
-    waiting_.emplace(fault.id, Waiting{*fault.trigger, cluster_.now(), std::move(strike)});
+    Waiting waiting{*fault.trigger, cluster_.now(), std::move(strike)};
+    if (fault.trigger->at_own_node) {
+      waiting.node = cluster_.nodes().at(fault.nodes.empty() ? 0 : fault.nodes.front() - 1);
+      waiting.chosen = choose_probe(fault.id, waiting.node);
+    }
+    waiting_.emplace(fault.id, std::move(waiting));
   }
   void begin(const Fault& fault) override { active_.push_back(fault); }
   void end(std::uint32_t fault) override {
@@ -80,7 +88,19 @@ class SimMoments final : public Moments, private sim::Interceptor {
     Trigger trigger;
     TrueTime since;
     UniqueFunction<void(const Sighting&)> strike;
+    NodeId node = {};         // with Trigger::at_own_node
+    std::string chosen = {};  // likewise; empty: any probe
   };
+
+  // Each that the node has reached lately is as likely as the next, however often it comes.
+  std::string choose_probe(std::uint32_t fault, NodeId node) {
+    std::vector<std::string_view> recent;
+    for (const auto& [probe, time] : last_reached_[node]) {
+      if (time > cluster_.now() - kLately) recent.push_back(probe);
+    }
+    if (recent.empty()) return {};
+    return std::string(recent[random_.below(Key("moment.chosen").with(fault), recent.size())]);
+  }
 
   bool is_store(NodeId node) const { return node && node.value <= stores_; }
 
@@ -138,22 +158,30 @@ class SimMoments final : public Moments, private sim::Interceptor {
     if (!is_store(node)) node = peers_[node];
     if (!node || is_spared(node)) return;
     const Occurrence one = count(probes_, probe);
+    if (keeps_last_reached_) last_reached_[node][std::string(probe)] = cluster_.now();
     if (holds_.waits_for(Cue::Type::kProbe, node) &&
         random_.chance(one.key("moment.is_cue", 0), kProbeCuePpm / one.number)) {
       holds_.note_probe(node, probe);
     }
     for (auto next = waiting_.begin(); next != waiting_.end();) {
       const auto trigger = next++;
-      if (!fires(trigger->first, trigger->second, one)) continue;
+      if (!fires(trigger->first, trigger->second, node, one)) continue;
       fire(std::move(trigger->second), {std::string(probe), node});
       waiting_.erase(trigger);
     }
   }
 
-  bool fires(std::uint32_t fault, const Waiting& waiting, const Occurrence& one) {
+  bool fires(std::uint32_t fault, const Waiting& waiting, NodeId node, const Occurrence& one) {
     const Trigger& trigger = waiting.trigger;
+    if (waiting.node && waiting.node != node) return false;
     if (trigger.reached_max != 0 && std::cmp_greater(one.number, trigger.reached_max)) return false;
     if (!trigger.probe.empty()) return trigger.probe == one.name && picks(fault, one, 1'000'000);
+    // A request may lead to several calls, and each of them may be the one.
+    if (waiting.node) {
+      const bool is_choosy = cluster_.now() < waiting.since + kChosenMomentWithin;
+      return (!is_choosy || waiting.chosen.empty() || waiting.chosen == one.name) &&
+             picks(fault, one, kOwnTriggerPpm);
+    }
     const auto waited_ms =
         static_cast<std::uint64_t>((cluster_.now() - waiting.since).ns / 1'000'000);
     return picks(fault, one, (kTriggerPpm + waited_ms * kTriggerPpmPerMs) / one.number);
@@ -273,6 +301,8 @@ class SimMoments final : public Moments, private sim::Interceptor {
   std::map<std::uint32_t, std::set<std::string>> met_;
   std::map<std::uint32_t, std::vector<std::string>> picks_;
   std::map<std::uint64_t, bool> turned_on_;
+  const bool keeps_last_reached_ = cluster_.scenario().subject().has_hosts;
+  std::map<NodeId, std::map<std::string, TrueTime>> last_reached_;  // by probe
   std::map<NodeId, NodeId> peers_;
   std::map<std::pair<NodeId, NodeId>, std::string> last_sent_;  // the kind, by link
   sim::Attempts probes_;

@@ -242,6 +242,13 @@ constexpr FaultShape kShapes[] = {
      "Another program takes the space that is or becomes free on the disks. Its file is removed at "
      "the end.",
      kOnlyIfNamed | kAimed | kOutlastsRepairs, kApplied, levels({2, 3}, {0, 3}, {0, 1})},
+    {kReplace, "replace", kProc, kNodes, kSpan, 0, 0, "",
+     "The containers are asked to stop. At the end new ones start, with other addresses and only "
+     "the files of their volumes.",
+     kNotSimulated | kDeposes | kTakesDown},
+    {kUpgrade, "upgrade", kProc, kNodes, kSpan, 0, 1,
+     "0: to the second image; 1: back to the first image",
+     "The containers are replaced by ones of their other image.", kNotSimulated | kTakesDown},
 };
 
 constexpr bool in_order() {
@@ -251,7 +258,7 @@ constexpr bool in_order() {
   return true;
 }
 static_assert(in_order(), "shape_of() indexes by kind");
-static_assert(std::size(kShapes) == static_cast<std::size_t>(kOtherProgram) + 1);
+static_assert(std::size(kShapes) == static_cast<std::size_t>(kUpgrade) + 1);
 
 }  // namespace
 
@@ -291,7 +298,7 @@ bool is_aimed_when_drawn(FaultKind kind) { return shape_of(kind).has(kAimed); }
 bool may_be_triggered(FaultKind kind) {
   const FaultShape& shape = shape_of(kind);
   if (kind == kLeaderHunt || kind == kBridgePartition || kind == kChainedPartition) return false;
-  if (!is_simulated(kind)) return false;
+  if (!is_simulated(kind)) return kind == kReplace || kind == kUpgrade;
   return shape.family == kNet || shape.family == kProc || kind == kDiskSlow ||
          kind == kOtherProgram;
 }

@@ -277,6 +277,7 @@ void fields(V& v, Trigger& s) {
     {.doc = "Ignore probes that the run has reached more often than this; 0: no limit.",
      .high = 1'000'000});
   v("at_peer", s.at_peer, {.doc = "Affect the node that it last received from or sent to."});
+  v("at_own_node", s.at_own_node, {.doc = "Wait for the first of the fault's nodes alone."});
   v("delay_us", s.delay, {.doc = "Time from the probe to the fault.", .high = kTenSecondsUsMax});
 }
 

@@ -101,6 +101,8 @@ enum class FaultKind {
   kCrashAtCall,
   kNarrowLink,
   kOtherProgram,
+  kReplace,
+  kUpgrade,
 };
 
 enum class FaultFamily {
@@ -129,6 +131,9 @@ struct Trigger {
   std::int64_t reached_max = 0;  // ignores probes that the run has reached more often; 0: no limit
   bool at_peer = false;          // strikes the node that it last received from or sent to
   Duration delay = {};           // from the probe to the fault
+  // Only the first of the fault's nodes counts. Without a probe, the run picks one that this node
+  // has reached lately.
+  bool at_own_node = false;
 
   friend bool operator==(const Trigger&, const Trigger&) = default;
 };
@@ -429,6 +434,11 @@ struct ServerSpec {
   bool is_compose = false;
   // The nodes that no drawn fault stops or harms. The system sets it; no file has it.
   std::vector<std::uint32_t> spared = {};
+  // It sets these three too: the services that write no file, and the jobs and the other services
+  // with a second image, each after those that it depends on.
+  std::vector<std::uint32_t> without_files = {};
+  std::vector<std::uint32_t> upgraded_jobs = {};
+  std::vector<std::uint32_t> upgraded = {};
   // The run boots as its preflight did. Its seed and its drawn settings apply only from the moment
   // at which the servers are ready. REQUIRES: may_share_boot().
   bool shares_boot = false;

@@ -23,6 +23,7 @@ Scenario draw_paced(Scenario scenario, KeyedRandom& random) {
   std::vector<Fault> kinds;
   for (const FaultKind kind : named) {
     if (kind == FaultKind::kPreempt) continue;  // it lasts while the others come and go
+    if (kind == FaultKind::kUpgrade) continue;  // its steps have an order
     if (scenario.cluster.nodes.low >= shape_of(kind).nodes_min()) kinds.push_back({.kind = kind});
   }
   for (const std::string& name : server.own_faults)
@@ -30,6 +31,7 @@ Scenario draw_paced(Scenario scenario, KeyedRandom& random) {
   scenario = with_paced_faults(std::move(scenario), kinds, *server.pacing, server.knows_leader,
                                random.seed());
   if (has_services(scenario) || !server.spared.empty()) aim_at_services(scenario, random);
+  if (std::ranges::contains(named, FaultKind::kUpgrade)) add_deployment(scenario, random);
   if (exposed_nodes(scenario).empty()) return scenario;
   add_occasional_faults(scenario, random);
   add_crashes_at_calls(scenario, random);
@@ -78,12 +80,18 @@ Scenario draw_for_server(const Scenario& scenario, KeyedRandom& random) {
   Scenario drawn = is_paced ? draw_paced(scenario, random) : draw(scenario, random);
   for (Fault& fault : drawn.faults) {
     const Key key = Key("swarm.at_moment").with(fault.id);
+    const FaultFamily family = family_of(fault.kind);
     const bool can_wait = fault.await_recovery_ms && !fault.await_failover_ms && !fault.at_leader &&
-                          family_of(fault.kind) == FaultFamily::kProcess &&
-                          may_be_triggered(fault.kind);
+                          may_be_triggered(fault.kind) &&
+                          (family == FaultFamily::kProcess ||
+                           (family == FaultFamily::kNetwork && has_services(drawn)));
     const bool is_given = std::ranges::count(scenario.faults, fault.id, &Fault::id) > 0;
-    if (!is_given && (can_wait || fault.trigger) && random.chance(key, 600'000))
+    if (is_given || !(can_wait || fault.trigger)) continue;
+    if (has_services(drawn) && can_wait) {
+      fault.trigger = draw_own_moment(fault, random);
+    } else if (random.chance(key, 600'000)) {
       fault.trigger = {.probe = kMoments[random.below(key.of("swarm.probe"), kMoments.size())]};
+    }
   }
   // All crash points belong to one run.
   drawn.program->server->shares_boot =

@@ -80,8 +80,13 @@ bool is_occasionally_on(FaultKind kind, std::uint64_t seed) {
 void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
   const ServerSpec& server = *drawn.program->server;
   const Pacing& pacing = *server.pacing;
-  const std::vector<std::uint32_t> nodes = exposed_nodes(drawn);
-  const std::uint32_t node = nodes[random.below(occasional_key("node"), nodes.size())];
+  const auto one_of = [&](const std::vector<std::uint32_t>& nodes) {
+    return nodes[random.below(occasional_key("node"), nodes.size())];
+  };
+  const std::vector<std::uint32_t> disks = exposed_disks(drawn);
+  std::vector<FaultKind> allowed = server.occasional_faults;
+  if (disks.empty())
+    std::erase_if(allowed, [](FaultKind kind) { return family_of(kind) == FaultFamily::kDisk; });
   Duration end;
   std::uint32_t id = 0;
   for (const Fault& fault : drawn.faults) {
@@ -89,13 +94,13 @@ void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
     id = std::max(id, fault.id);
   }
   bool follows_slow_disk = false;
-  for (const FaultKind kind : draw_kinds(server.occasional_faults, random)) {
+  for (const FaultKind kind : draw_kinds(allowed, random)) {
     const Key key = occasional_key("fault").with(++id);
     Fault fault{.id = id,
                 .kind = kind,
                 .at = end + milliseconds(pacing.interval_ms.low),
                 .duration = draw_length(kind, pacing, random, key.of("swarm.length")),
-                .nodes = {node},
+                .nodes = {one_of(kind == kClockStep ? exposed_nodes(drawn) : disks)},
                 .amount = draw_amount(kind, random, key.of("swarm.amount"))};
     if (std::exchange(follows_slow_disk, kind == kDiskSlow)) {
       fault.at = end - microseconds(500);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "nodes/base/keyed_random.h"
@@ -16,8 +17,18 @@ inline bool has_services(const Scenario& scenario) {
 // Those that drawn faults may hit.
 std::vector<std::uint32_t> exposed_nodes(const Scenario& scenario);
 
-// Gives the drawn faults of a paced swarm other targets, among the exposed nodes, and in some seeds
-// makes one of them outlast the usual timeouts.
+// Of those, the ones that may write a file.
+std::vector<std::uint32_t> exposed_disks(const Scenario& scenario);
+
+// Gives the drawn faults of a paced swarm other targets, among the exposed nodes, and makes
+// one of them outlast the usual timeouts.
 void aim_at_services(Scenario& drawn, KeyedRandom& random);
+
+// Puts an upgrade of each service with a second image between those faults, one at a time. Some
+// seeds go back, at the end or halfway.
+void add_deployment(Scenario& drawn, KeyedRandom& random);
+
+// Most faults wait for a moment of the service that they aim at.
+std::optional<Trigger> draw_own_moment(const Fault& fault, KeyedRandom& random);
 
 }  // namespace plumbline::scenarios

@@ -59,9 +59,12 @@ if(TARGET network_http2)
   plumbline_fuzzer(requests SOURCES requests.cc DEPS nodes_etcd nodes_mvcc)
   plumbline_fuzzer(gzip SOURCES gzip.cc DEPS network_http2)
   plumbline_fuzzer(compose SOURCES compose.cc ../../scenarios/subjects/compose/project.cc
+    ../../scenarios/subjects/compose/layout_keys.cc ../../scenarios/subjects/compose/values.cc
     ../../scenarios/subjects/script/service.cc ../../real/command_line/go_duration.cc DEPS
     nodes_base)
   target_link_libraries(fuzz_compose PRIVATE nodes_json)
+  plumbline_fuzzer(name_query SOURCES name_query.cc ../../sim/linux/hosts/name_server.cc)
+  target_link_libraries(fuzz_name_query PRIVATE nodes_base Boost::headers resolv)
   plumbline_fuzzer(first_line SOURCES first_line.cc ../../scenarios/subjects/script/interpreter.cc
     DEPS nodes_base)
   plumbline_fuzzer(secrets SOURCES secrets.cc DEPS sim_inputs)

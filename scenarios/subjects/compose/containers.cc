@@ -1,6 +1,7 @@
 #include "scenarios/subjects/compose/containers.h"
 
 #include <algorithm>
+#include <cctype>
 #include <csignal>
 #include <filesystem>
 #include <map>
@@ -23,7 +24,7 @@ constexpr Duration kStartIntervalOfDocker = seconds(5);
 constexpr int kRetriesOfDocker = 3;
 
 Error refusal(const Entry& entry, const std::string& key, const std::string& text) {
-  return Error{Errc::kInvalid, "services." + entry.service.name + "." + key + ": " + text};
+  return Error{Errc::kInvalid, "services." + entry.key + "." + key + ": " + text};
 }
 
 template <class Value>
@@ -36,6 +37,7 @@ std::optional<int> signal_named(std::string name) {
       {"HUP", SIGHUP},   {"INT", SIGINT},   {"QUIT", SIGQUIT}, {"KILL", SIGKILL},
       {"USR1", SIGUSR1}, {"USR2", SIGUSR2}, {"TERM", SIGTERM}, {"WINCH", SIGWINCH},
       {"PWR", SIGPWR},   {"RTMIN+3", 37}};
+  std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::toupper(c); });
   if (name.starts_with("SIG")) name.erase(0, 3);
   if (known.contains(name)) return known.at(name);
   const std::optional<int> number = parse_number<int>(name);
@@ -90,6 +92,32 @@ Status complete_container(Entry& entry, const images::Image& image) {
   return complete_health_check(entry, image.health_check);
 }
 
+// Each VOLUME of the image that no mount has is a volume without a name.
+void add_volumes(const images::Image& image, std::vector<HostMount>& mounts) {
+  for (const std::string& path : image.volumes) {
+    if (!std::ranges::contains(mounts, path, &HostMount::target))
+      mounts.push_back({.kind = HostMount::Kind::kOwn, .target = path, .image = kImageOfService});
+  }
+  for (HostMount& mount : mounts) {
+    if (mount.image == kImageOfService) mount.image = image.folder;
+  }
+}
+
+// REQUIRES: the entry has its final mounts, but its container is not completed yet.
+Status add_second_version(Entry& entry, const std::string& folder) {
+  if (entry.second_image.empty()) return {};
+  const Result<images::Image> image = images::open_image(entry.second_image, folder);
+  if (!image) return refusal(entry, "labels", "plumbline.upgrade: " + image.error().detail);
+  Entry second = entry;
+  second.service.image = entry.second_image;
+  second.layout.image = image->folder;
+  add_volumes(*image, second.layout.mounts);
+  if (Status completed = complete_container(second, *image); !completed) return completed;
+  entry.service.second = {std::move(second.service)};
+  entry.second_layout = std::move(second.layout);
+  return {};
+}
+
 // Docker creates the folder of a bind mount if it is missing. An empty one is a volume then.
 void locate_source(HostMount& mount, const std::string& folder, const inputs::FolderView& view) {
   if (mount.kind != HostMount::Kind::kOfMachine) return;
@@ -136,18 +164,18 @@ Status check_needs(const Entry& entry, const std::vector<Entry>& entries) {
 
 Status complete_entries(std::vector<Entry>& entries, const std::string& folder,
                         const inputs::FolderView& view) {
+  std::map<const Entry*, images::Image> image_of;
   for (Entry& entry : entries) {
     const Result<images::Image> image = images::open_image(entry.service.image, folder);
     if (!image) return refusal(entry, "image", image.error().detail);
-    if (Status completed = complete_container(entry, *image); !completed) return completed;
-    for (HostMount& mount : entry.layout.mounts) {
-      const bool is_volume =
-          mount.kind == HostMount::Kind::kOwn || mount.kind == HostMount::Kind::kShared;
-      if (is_volume) mount.image = image->folder;
-      locate_source(mount, folder, view);
-    }
+    add_volumes(image_of[&entry] = *image, entry.layout.mounts);
+    for (HostMount& mount : entry.layout.mounts) locate_source(mount, folder, view);
   }
   keep_volumes_on_disks(entries);
+  for (Entry& entry : entries) {
+    if (Status upgraded = add_second_version(entry, folder); !upgraded) return upgraded;
+    if (Status done = complete_container(entry, image_of.at(&entry)); !done) return done;
+  }
   for (const Entry& entry : entries) {
     if (Status met = check_needs(entry, entries); !met) return met;
   }

@@ -9,140 +9,65 @@
 #include "nodes/base/for_terminal.h"
 #include "nodes/base/json/json.h"
 #include "nodes/base/parse_number.h"
-#include "real/command_line/go_duration.h"
+#include "scenarios/subjects/compose/layout_keys.h"
+#include "scenarios/subjects/compose/values.h"
 
 namespace plumbline::compose {
 namespace {
 
 using harness::Container;
-using Json = nlohmann::json;
-using supervisor::HostMount;
+using Network = supervisor::ContainerLayout::Network;
 using Until = Container::Need::Until;
 
 constexpr std::size_t kProblemsShownMax = 20;
 
-// They are about the engine or the machine outside, or limit what a program may do.
-const std::set<std::string_view> kKeysWithoutEffect = {"annotations",
-                                                       "attach",
-                                                       "blkio_config",
-                                                       "cap_add",
-                                                       "cap_drop",
-                                                       "cgroup",
-                                                       "cgroup_parent",
-                                                       "cpu_count",
-                                                       "cpu_percent",
-                                                       "cpu_period",
-                                                       "cpu_quota",
-                                                       "cpu_shares",
-                                                       "cpus",
-                                                       "cpuset",
-                                                       "develop",
-                                                       "expose",
-                                                       "group_add",
-                                                       "init",
-                                                       "logging",
-                                                       "mem_limit",
-                                                       "mem_reservation",
-                                                       "mem_swappiness",
-                                                       "memswap_limit",
-                                                       "oom_kill_disable",
-                                                       "oom_score_adj",
-                                                       "pids_limit",
-                                                       "ports",
-                                                       "privileged",
-                                                       "profiles",
-                                                       "pull_policy",
-                                                       "read_only",
-                                                       "security_opt",
-                                                       "shm_size",
-                                                       "stdin_open",
-                                                       "stop_grace_period",
-                                                       "tty",
-                                                       "ulimits"};
+constexpr std::uint32_t kReplicasMax = 64;
+
+// They are about the engine or the machine outside, or grant what a host has anyway.
+const std::set<std::string_view> kKeysWithoutEffect = {"annotations",    "attach",
+                                                       "cap_add",        "cgroup",
+                                                       "cgroup_parent",  "cpu_shares",
+                                                       "develop",        "dns",
+                                                       "expose",         "isolation",
+                                                       "label_file",     "logging",
+                                                       "mac_address",    "mem_reservation",
+                                                       "mem_swappiness", "oom_kill_disable",
+                                                       "oom_score_adj",  "ports",
+                                                       "privileged",     "profiles",
+                                                       "pull_policy",    "tty"};
+
+// They only take away speed or rights, so a failure holds with them too. A pass names them.
+const std::set<std::string_view> kUntestedKeys = {
+    "blkio_config", "cap_drop", "cpu_count",  "cpu_percent",  "cpu_period", "cpu_quota",
+    "cpus",         "cpuset",   "pids_limit", "security_opt", "storage_opt"};
 
 const std::map<std::string_view, const char*> kReasons = {
     {"devices", "a host has no devices"},
-    {"dns", "hosts find each other's names without DNS"},
     {"env_file", "this is not the output of `docker compose config`, which resolves it"},
     {"extends", "this is not the output of `docker compose config`, which resolves it"},
     {"gpus", "a host has no devices"},
     {"ipc", "services cannot share memory"},
     {"pid", "services cannot see each other's processes"},
-    {"sysctls", "the settings of the kernel are fixed"},
     {"volumes_from", "name each volume under `volumes`"}};
-
-// It follows the path of the key.
-struct Refusal {
-  std::string text;
-};
-
-[[noreturn]] void refuse_value(const Json& value, const std::string& rest) {
-  throw Refusal{for_terminal(dump_json_lossy(value).substr(0, 200)) + " " + rest};
-}
-
-// Compose doubles each dollar sign, so that its output can be read again.
-std::string text_of(const Json& value) {
-  if (value.is_number() || value.is_boolean()) return dump_json(value);
-  std::string text = value.get<std::string>();
-  if (text.find('\0') != std::string::npos) refuse_value(value, "has a zero byte; remove it");
-  for (std::size_t at = 0; (at = text.find("$$", at)) != std::string::npos;) text.erase(at++, 1);
-  return text;
-}
-
-const Json& member(const Json& object, const std::string& name) {
-  static const Json kNull;
-  if (object.is_null()) return kNull;
-  const auto& members = object.get_ref<const Json::object_t&>();
-  return members.contains(name) ? members.at(name) : kNull;
-}
-
-std::string text_in(const Json& object, const std::string& name) {
-  return member(object, name).is_null() ? "" : text_of(member(object, name));
-}
-
-const Json::array_t& list_of(const Json& value) { return value.get_ref<const Json::array_t&>(); }
-const Json::object_t& map_of(const Json& value) { return value.get_ref<const Json::object_t&>(); }
-
-Words words_of(const Json& value) {
-  Words words;
-  for (const Json& one : list_of(value)) words.push_back(text_of(one));
-  return words;
-}
-
-Duration duration_in(const Json& object, const std::string& name) {
-  if (member(object, name).is_null()) return {};
-  const std::optional<Duration> time = parse_go_duration(text_in(object, name));
-  if (!time || *time > seconds(3'600))
-    refuse_value(member(object, name), "is no duration of up to an hour, such as 5s");
-  return *time;
-}
 
 class ProjectReader {
  public:
   explicit ProjectReader(const Json& project) : project_(project) {}
 
   Result<std::vector<Entry>> read() {
-    for (const auto& [name, service] : map_of(project_.at("services"))) {
-      attempt(name, [&, &name = name, &service = service] {
-        if (member(member(service, "deploy"), "replicas") == 0 || member(service, "scale") == 0)
-          return;
-        entries_.push_back(
-            {.service = {.name = name, .container = Container{.folder = {}}},
-             .layout = {.names = {name}, .container = supervisor::ContainerLayout()}});
-        names_.push_back(name);
-      });
-    }
-    if (const std::string misfit = harness::misfit_of_service_names(names_); !misfit.empty())
+    for (const auto& [name, service] : map_of(project_.at("services")))
+      attempt(name + ".replicas", [&] { add_replicas(name, service); });
+    Words names;
+    for (const Entry& entry : entries_) names.push_back(entry.service.name);
+    if (const std::string misfit = harness::misfit_of_service_names(names); !misfit.empty())
       return Error{Errc::kInvalid, "services: " + misfit};
     for (Entry& entry : entries_) read_service(entry);
-    // These need the names and addresses of the others.
-    for (const std::string& name : names_) {
-      attempt(name + ".links", [&] { read_links(member(service_named(name), "links")); });
-      attempt(name + ".extra_hosts",
-              [&] { read_hosts(member(service_named(name), "extra_hosts")); });
-    }
+    // These need the networks of the others.
+    for (const Entry& entry : entries_)
+      attempt(entry.key + ".links", [&] { read_links(member(service_of(entry), "links")); });
     if (problems_.empty()) find_cycle();
-    if (entries_.empty()) problems_.emplace_back("services: there is none; add one");
+    if (entries_.empty() && problems_.empty())
+      problems_.emplace_back("services: there is none; add one");
     if (problems_.empty()) return std::move(entries_);
     problems_.resize(std::min(problems_.size(), kProblemsShownMax));
     std::string all;
@@ -158,44 +83,63 @@ class ProjectReader {
     try {
       action();
     } catch (const Refusal& refusal) {
-      problems_.push_back(head + refusal.text);
+      add_problem(head + refusal.text);
     } catch (const Json::exception&) {
-      problems_.push_back(head +
-                          "has not the form that `docker compose config --format json` prints");
+      add_problem(head + "has not the form that `docker compose config --format json` prints");
     }
   }
 
-  const Json& service_named(const std::string& name) const { return project_["services"][name]; }
+  // Replicas have the same ones.
+  void add_problem(const std::string& text) {
+    if (!std::ranges::contains(problems_, text)) problems_.push_back(text);
+  }
 
-  Entry* find(const std::string& name) {
-    const auto found = std::ranges::find(names_, name);
-    return found == names_.end() ? nullptr : &entries_[found - names_.begin()];
+  const Json& service_of(const Entry& entry) const { return project_["services"][entry.key]; }
+
+  std::vector<Entry*> replicas_of(const std::string& key) {
+    std::vector<Entry*> found;
+    for (Entry& entry : entries_) {
+      if (entry.key == key) found.push_back(&entry);
+    }
+    return found;
+  }
+
+  void add_replicas(const std::string& key, const Json& service) {
+    const Json& in_deploy = member(member(service, "deploy"), "replicas");
+    const Json& given = in_deploy.is_null() ? member(service, "scale") : in_deploy;
+    const auto count = parse_number<std::uint32_t>(given.is_null() ? "1" : text_of(given));
+    if (!count || *count > kReplicasMax) refuse_value(given, "is no number from 0 to 64");
+    for (std::uint32_t i = 1; i <= *count; ++i) {
+      const std::string numbered = key + "-" + std::to_string(i);
+      const std::string name = *count == 1 ? key : numbered;
+      entries_.push_back({.key = key,
+                          .container_name = text_in(project_, "name") + "-" + numbered,
+                          .service = {.name = name, .container = Container{.folder = {}}},
+                          .layout = {.names = {name}, .container = supervisor::ContainerLayout()}});
+    }
   }
 
   void read_service(Entry& entry) {
-    const std::string& name = entry.service.name;
-    if (service_named(name).is_null())
-      return problems_.push_back("services." + name + ": is empty");
-    for (const auto& [key, value] : map_of(service_named(name))) {
+    const Json& service = service_of(entry);
+    if (!service.is_object()) return add_problem("services." + entry.key + ": is empty");
+    for (const auto& [key, value] : map_of(service)) {
       if (value.is_null() || key.starts_with("x-") || kKeysWithoutEffect.contains(key)) continue;
-      attempt(name + "." + key, [&, &key = key, &value = value] { read_key(key, value, entry); });
+      attempt(entry.key + "." + key, [&] {
+        if (!read_layout_key(project_, service, key, entry)) read_key(key, value, entry);
+      });
     }
-    if (entry.service.image.empty()) problems_.push_back("services." + name + ": needs an `image`");
+    attempt(entry.key + ".networks", [&] { join_networks(service, entry); });
+    if (entry.service.image.empty()) add_problem("services." + entry.key + ": needs an `image`");
   }
 
   void read_key(const std::string& key, const Json& value, Entry& entry) {
     static const std::map<std::string_view, Read> kReaders = {
-        {"configs", &ProjectReader::read_configs},
         {"depends_on", &ProjectReader::read_needs},
         {"deploy", &ProjectReader::read_deploy},
         {"environment", &ProjectReader::read_environment},
         {"healthcheck", &ProjectReader::read_health_check},
         {"labels", &ProjectReader::read_labels},
-        {"networks", &ProjectReader::read_networks},
-        {"restart", &ProjectReader::read_restart},
-        {"secrets", &ProjectReader::read_secrets},
-        {"tmpfs", &ProjectReader::read_tmpfs},
-        {"volumes", &ProjectReader::read_volumes}};
+        {"restart", &ProjectReader::read_restart}};
     Container& container = *entry.service.container;
     const std::map<std::string_view, std::string*> texts = {{"image", &entry.service.image},
                                                             {"stop_signal", &entry.stop_signal},
@@ -207,24 +151,32 @@ class ProjectReader {
     } else if (key == "command" || key == "entrypoint") {
       (key == "command" ? entry.command : entry.entrypoint) = words_of(value);
     } else if (key == "build") {
-      entry.service.image =
-          text_in(project_, "name") + "-" + entry.service.name;  // unless it has one
+      entry.service.image = text_in(project_, "name") + "-" + entry.key;  // unless it has one
     } else if (key == "hostname" || key == "container_name") {
-      add_name(value, entry, key == "hostname");
+      (key == "hostname" ? entry.layout.names.front() : entry.container_name) = name_of(value);
+    } else if (key == "stop_grace_period") {
+      container.stops_within = duration_in(service_of(entry), key);
+    } else if (key == "stdin_open") {
+      container.keeps_input_open = value.get<bool>();
+    } else if (key == "memswap_limit") {
+      // It counts memory and swap together. The keys come in the order of their names.
+      std::int64_t& limit = entry.layout.container->memory_bytes;
+      const std::int64_t both = bytes_in(service_of(entry), key);
+      if (limit > 0) limit = both < 0 ? 0 : std::max(limit, both);
+    } else if (kUntestedKeys.contains(key)) {
+      container.untested_keys.push_back(key);
     } else {
       check_key(key, value);
     }
   }
 
   static void check_key(const std::string& key, const Json& value) {
-    if (key == "links" || key == "extra_hosts") return;
-    if (key == "scale" || key == "replicas") {
-      if (value != 1) refuse_value(value, "has no model; give each replica a service of its own");
-    } else if (key == "platform") {
+    if (key == "links" || key == "networks" || key == "scale") return;
+    if (key == "platform") {
       if (!text_of(value).starts_with("linux/amd64") && value != "linux/x86_64" && value != "linux")
         refuse_value(value, "cannot run here; use linux/amd64");
     } else if (key == "network_mode") {
-      if (value != "bridge")
+      if (value != "bridge" && value != "none")
         refuse_value(value, "has no model; remove it, and let the services use each other's names");
     } else {
       throw Refusal{kReasons.contains(key)
@@ -233,13 +185,9 @@ class ProjectReader {
     }
   }
 
-  static void add_name(const Json& value, Entry& entry, bool is_first = false) {
-    const std::string name = text_of(value);
-    if (!harness::is_host_name(name)) refuse_value(value, "is no name of a host");
-    Words& names = entry.layout.names;
-    if (is_first) std::erase(names, name);
-    if (std::ranges::count(names, name) == 0)
-      names.insert(is_first ? names.begin() : names.end(), name);
+  static std::string name_of(const Json& value) {
+    if (!harness::is_host_name(text_of(value))) refuse_value(value, "is no name of a host");
+    return text_of(value);
   }
 
   void read_environment(const Json& value, Entry& entry) {
@@ -253,8 +201,12 @@ class ProjectReader {
     for (const auto& [name, one] : map_of(value)) {
       if (!name.starts_with("plumbline.")) continue;
       const std::string text = text_of(one);
+      if (name == "plumbline.upgrade") {
+        entry.second_image = text;
+        continue;
+      }
       if (name != "plumbline.spared")
-        refuse_value(name, "is unknown; there is only plumbline.spared");
+        refuse_value(name, "is unknown; there are plumbline.spared and plumbline.upgrade");
       entry.is_spared = text == "true" || text == "yes";
       entry.is_exposed = text == "false" || text == "no";
       if (!entry.is_spared && !entry.is_exposed) refuse_value(one, "is neither true nor false");
@@ -280,14 +232,16 @@ class ProjectReader {
         {"service_healthy", Until::kHealthy},
         {"service_completed_successfully", Until::kCompleted}};
     for (const auto& [name, need] : map_of(value)) {
-      Entry* const other = find(name);
-      if (other == nullptr && member(need, "required") == false) continue;
-      if (other == nullptr) refuse_value(name, "is no service that runs; check COMPOSE_PROFILES");
+      const std::vector<Entry*> others = replicas_of(name);
+      if (others.empty() && member(need, "required") == false) continue;
+      if (others.empty()) refuse_value(name, "is no service that runs; check COMPOSE_PROFILES");
       const auto until = conditions.find(text_in(need, "condition"));
       if (until == conditions.end()) refuse_value(need["condition"], "is no condition");
-      const NodeId node(static_cast<std::uint32_t>(other - entries_.data() + 1));
-      entry.service.container->needs.push_back({node, until->second});
-      if (until->second == Until::kCompleted) other->service.container->is_job = true;
+      for (Entry* const other : others) {
+        const NodeId node(static_cast<std::uint32_t>(other - entries_.data() + 1));
+        entry.service.container->needs.push_back({node, until->second});
+        if (until->second == Until::kCompleted) other->service.container->is_job = true;
+      }
     }
   }
 
@@ -312,7 +266,11 @@ class ProjectReader {
   }
 
   void read_deploy(const Json& value, Entry& entry) {
-    if (!member(value, "replicas").is_null()) check_key("replicas", value["replicas"]);
+    const Json& limits = member(member(value, "resources"), "limits");
+    entry.layout.container->memory_bytes = std::max<std::int64_t>(0, bytes_in(limits, "memory"));
+    for (const char* const key : {"cpus", "pids"}) {
+      if (!member(limits, key).is_null()) entry.service.container->untested_keys.emplace_back(key);
+    }
     if (!member(member(member(value, "resources"), "reservations"), "devices").is_null())
       check_key("devices", value);
     const Json& policy = member(value, "restart_policy");
@@ -321,12 +279,20 @@ class ProjectReader {
     read_restart(policy.value("condition", "any") + ":" + (most.empty() ? "0" : most), entry);
   }
 
-  // All services are on one network, so each has one address.
-  void read_networks(const Json& value, Entry& entry) {
-    for (const auto& [name, network] : map_of(value)) {
+  // A container has one address on all its networks.
+  void join_networks(const Json& service, Entry& entry) const {
+    if (member(service, "network_mode") == "none") return;
+    const Json& given = member(service, "networks");
+    const Json networks = given.empty() ? Json{{"default", nullptr}} : given;
+    for (const auto& [key, network] : map_of(networks)) {
+      const std::string name = text_in(member(member(project_, "networks"), key), "name");
+      Network joined{name.empty() ? text_in(project_, "name") + "_" + key : name,
+                     {entry.container_name, entry.key, entry.service.name, entry.layout.names[0]}};
       if (!member(network, "aliases").is_null()) {
-        for (const Json& alias : list_of(network["aliases"])) add_name(alias, entry);
+        for (const Json& alias : list_of(network["aliases"]))
+          joined.names.push_back(name_of(alias));
       }
+      entry.layout.container->networks.push_back(std::move(joined));
       if (!member(network, "ipv6_address").is_null())
         refuse_value(network["ipv6_address"], "has no model; hosts reach each other only by IPv4");
       const std::string address = text_in(network, "ipv4_address");
@@ -337,76 +303,12 @@ class ProjectReader {
 
   void read_links(const Json& value) {
     for (const std::string& link : value.is_null() ? Words() : words_of(value)) {
-      Entry* const other = find(link.substr(0, link.find(':')));
-      if (other == nullptr) refuse_value(link, "names no service");
-      add_name(link.substr(link.find(':') + 1), *other);
-    }
-  }
-
-  void read_hosts(const Json& value) {
-    for (const std::string& host : value.is_null() ? Words() : words_of(value)) {
-      const std::size_t end = host.find_first_of("=:");
-      const auto other = std::ranges::find_if(
-          entries_, [&](const Entry& one) { return one.service.address == host.substr(end + 1); });
-      if (other == entries_.end())
-        refuse_value(
-            host,
-            "leads to no fixed address of a service, and nothing outside is simulated; remove it");
-      add_name(host.substr(0, end), *other);
-    }
-  }
-
-  static void add_mount(HostMount mount, Entry& entry) {
-    if (!mount.target.starts_with('/') || mount.target.find_first_not_of('/') == std::string::npos)
-      refuse_value(mount.target, "is no absolute path below /");
-    entry.layout.mounts.push_back(std::move(mount));
-  }
-
-  void read_volumes(const Json& value, Entry& entry) {
-    for (const Json& volume : list_of(value)) {
-      const std::string type = text_in(volume, "type");
-      HostMount mount{.source = text_in(volume, "source"),
-                      .target = text_in(volume, "target"),
-                      .is_read_only = member(volume, "read_only") == true};
-      if (type == "tmpfs") {
-        mount.kind = HostMount::Kind::kMemory;
-      } else if (type == "volume") {
-        mount.kind = mount.source.empty() ? HostMount::Kind::kOwn : HostMount::Kind::kShared;
-        const Json& declared = member(member(project_, "volumes"), mount.source);
-        if (!member(member(volume, "volume"), "subpath").is_null() ||
-            !member(declared, "driver_opts").is_null())
-          refuse_value(mount.source,
-                       "has a subpath or driver_opts, which have no model; use a plain volume");
-      } else if (type != "bind" || mount.source.empty()) {
-        refuse_value(volume, "has no model; use a volume, a bind mount or tmpfs");
+      const std::vector<Entry*> others = replicas_of(link.substr(0, link.find(':')));
+      if (others.empty()) refuse_value(link, "names no service");
+      for (Entry* const other : others) {
+        for (Network& network : other->layout.container->networks)
+          network.names.push_back(name_of(link.substr(link.find(':') + 1)));
       }
-      if (mount.source.ends_with(".sock"))
-        refuse_value(mount.source, "is a socket, and nothing outside is simulated; remove it");
-      add_mount(std::move(mount), entry);
-    }
-  }
-
-  void read_tmpfs(const Json& value, Entry& entry) {
-    for (const std::string& one : words_of(value))
-      add_mount({.kind = HostMount::Kind::kMemory, .target = one.substr(0, one.find(':'))}, entry);
-  }
-
-  void read_configs(const Json& value, Entry& entry) { read_files(value, "configs", "/", entry); }
-  void read_secrets(const Json& value, Entry& entry) {
-    read_files(value, "secrets", "/run/secrets/", entry);
-  }
-  void read_files(const Json& value, const std::string& section, const std::string& folder,
-                  Entry& entry) const {
-    for (const Json& one : list_of(value)) {
-      const std::string name = text_in(one, "source");
-      const std::string file = text_in(member(member(project_, section), name), "file");
-      if (file.empty()) refuse_value(name, "has no model unless it has a `file`; put it into one");
-      if (section == "secrets") entry.secret_files.push_back(name + "=" + file);
-      const std::string target = text_in(one, "target").empty() ? name : text_in(one, "target");
-      add_mount({.source = file,
-                 .target = (target.starts_with('/') ? "" : folder) + target,
-                 .is_read_only = true},
-                entry);
     }
   }
 
@@ -421,14 +323,13 @@ class ProjectReader {
     }
     for (NodeId node(1); node.value <= entries_.size(); ++node.value) {
       if (!startable.contains(node))
-        return problems_.push_back("services." + names_[node.value - 1] +
+        return problems_.push_back("services." + entries_[node.value - 1].key +
                                    ".depends_on: leads into a cycle; break it");
     }
   }
 
   const Json& project_;
   std::vector<Entry> entries_;
-  Words names_;  // of the entries
   Words problems_;
 };
 

@@ -14,8 +14,13 @@ namespace plumbline::compose {
 
 using Words = std::vector<std::string>;
 
-// A service as the file has it. What it leaves open comes from its image.
+// Stands in HostMount::image until the image is open.
+inline constexpr const char* kImageOfService = "?";
+
+// A container of a service, as the file has it. What it leaves open comes from its image.
 struct Entry {
+  std::string key;  // the name of the service, which its replicas share
+  std::string container_name;
   harness::Service service;  // with a container, whose folder may be empty
   // The source of a mount of the machine may be relative. Each named volume is a shared one.
   supervisor::HostLayout layout = {};
@@ -26,6 +31,8 @@ struct Entry {
   images::HealthCheck health_check = {};
   Duration start_interval = {};
   std::string stop_signal = {};
+  std::string second_image = {};                             // of an upgrade
+  std::optional<supervisor::HostLayout> second_layout = {};  // once the entry is completed
   bool is_spared = false;
   bool is_exposed = false;  // to faults, even with test commands
 };

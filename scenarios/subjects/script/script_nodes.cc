@@ -124,7 +124,9 @@ void ScriptRun::note_exit(NodeId node, ProcessEnd end, bool was_asked, std::stri
   }
   const bool is_fatal = is_by_fatal_signal(end, stacks);
   // On SIGTERM, etcd dies of the signal, a JVM exits with 143, and NATS with 1.
-  if (was_asked && !is_fatal && (!end.by_signal || end.code == SIGTERM)) return;
+  const Container* const container = file().container_of(node);
+  const int stop_signal = container != nullptr ? container->stop_signal : SIGTERM;
+  if (was_asked && !is_fatal && (!end.by_signal || end.code == stop_signal)) return;
   const Lifecycles::After after = script_.lifecycles().note_exit(node, end);
   if (after == Lifecycles::After::kRests) return;
   programs::Failure failure = failure_of_end(file().name_of(node), end, log, std::move(stacks));

@@ -187,8 +187,9 @@ bool ScriptObserver::asks_ready(Yield& yield, NodeId node) {
            succeeds(yield, node, "ready", file_.declared().answer_within);
   if (lifecycles_.rests(node)) return true;
   if (lifecycles_.waits(node) || container->is_job || !cluster_->is_up(node)) return false;
-  if (container->health_check.empty()) return true;
-  if (!lifecycles_.was_healthy(node)) pause(yield, container->first_checks_every);
+  if (!container->health_check.empty() && !lifecycles_.was_healthy(node))
+    pause(yield, container->first_checks_every);
+  if (container->health_check.empty()) return true;  // an upgrade may have come meanwhile
   if (!succeeds(yield, node, "ready", container->check_within)) return false;
   lifecycles_.note_healthy(node);
   return true;

@@ -57,7 +57,9 @@ class ScriptObserver final : public scenarios::GroupObserver {
   // Its member_variables().
   std::vector<std::string> variables_of(NodeId node) const;
 
+  // Each service has the version that runs in this run.
   const ServerFile& file() const { return file_; }
+  void change_version(NodeId node) { file_.change_version(node); }
   Lifecycles& lifecycles() { return lifecycles_; }
   // A function that cannot work, with its output.
   const std::optional<std::string>& mistake() const { return mistake_; }
@@ -144,7 +146,7 @@ class ScriptObserver final : public scenarios::GroupObserver {
   void pause(Yield& yield, Duration time);
 
   World& world_;
-  const ServerFile file_;
+  ServerFile file_;
   Lifecycles lifecycles_{file_.services()};
   const std::vector<scenarios::Server> servers_;
   const std::string folder_;

@@ -237,6 +237,14 @@ void ServerFile::add_environment(NodeId node, const std::vector<std::string>& va
   own = inputs::overridden(variables, own);
 }
 
+void ServerFile::change_version(NodeId node) {
+  Service& service = services_.at(node.value - 1);
+  Service& other = service.second.at(0);
+  std::swap(service.image, other.image);
+  std::swap(service.environment, other.environment);
+  std::swap(service.container, other.container);
+}
+
 const Container* ServerFile::container_of(NodeId node) const {
   return harness::container_of(services_, node);
 }

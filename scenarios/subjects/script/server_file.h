@@ -46,6 +46,8 @@ class ServerFile {
   const std::vector<Service>& services() const { return services_; }
   // Its image has these variables.
   void add_environment(NodeId node, const std::vector<std::string>& variables);
+  // Exchanges the service for its other version. REQUIRES: it has one.
+  void change_version(NodeId node);
   // Null for the node of a script.
   const Container* container_of(NodeId node) const;
   std::string name_of(NodeId node) const;

@@ -28,14 +28,17 @@ struct Container {
   std::vector<std::string> command = {};
   std::string folder = "/";
   std::string user = {};
+  bool keeps_input_open = false;
   int stop_signal = SIGTERM;
+  Duration stops_within = seconds(10);         // after that signal; it is killed then
   std::vector<std::string> health_check = {};  // a command, or empty
   Duration first_checks_every = {};            // until one has succeeded
   Duration check_within = {};
   std::vector<Need> needs = {};
   Restart restart = Restart::kNever;
   std::size_t restarts_max = SIZE_MAX;
-  bool is_job = false;  // another service waits for its end
+  bool is_job = false;                          // another service waits for its end
+  std::vector<std::string> untested_keys = {};  // limits of its Compose file that have no model
 };
 
 struct Service {
@@ -44,6 +47,7 @@ struct Service {
   std::string image = {};                     // for images::open_image(); empty: none
   std::vector<std::string> environment = {};  // NAME=VALUE; with a container, all that it has
   std::optional<Container> container = {};
+  std::vector<Service> second = {};  // at most one: what an upgrade makes of it
 };
 
 bool is_host_name(const std::string& name);
@@ -66,6 +70,8 @@ class Lifecycles {
   bool may_start(NodeId node) const;
   void note_start(NodeId node) { states_[node].has_started = true; }
   void note_healthy(NodeId node) { states_[node].was_healthy = true; }
+  // A new container takes its place, which also repeats work that is done.
+  void note_replacement(NodeId node) { states_[node].rests = false; }
   // It has ended by itself.
   After note_exit(NodeId node, ProcessEnd end);
 

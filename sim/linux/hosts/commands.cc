@@ -39,9 +39,12 @@ class Commands::Command : public Process {
         id_(++owner.last_id_),
         launch_(std::make_shared<Launch>(std::move(launch))) {
     owner.commands_[id_] = this;
+    if (launch_->role == supervisor::Role::kServer)
+      owner.link_.serving.insert(owner.link_.world.self);
   }
   ~Command() override {
     send_note(process_note::Drop{id_});
+    stop_serving();
     if (owner_ != nullptr) owner_->commands_.erase(id_);
   }
 
@@ -83,6 +86,7 @@ class Commands::Command : public Process {
   std::shared_ptr<Launch> launch() const { return launch_; }
   void count_read(std::int64_t size) { unread_ -= size; }
   void end(int status) {
+    stop_serving();
     status_ = status;
     add_to_hash(inputs::masked(std::exchange(unhashed_, {})));
   }
@@ -92,11 +96,17 @@ class Commands::Command : public Process {
   }
 
   void lose_host() {
+    stop_serving();
     owner_ = nullptr;
     status_ = status_.value_or(SIGKILL);
   }
 
  private:
+  void stop_serving() const {
+    if (owner_ != nullptr && !status_ && launch_->role == supervisor::Role::kServer)
+      owner_->link_.serving.erase(owner_->link_.world.self);
+  }
+
   void add_to_hash(std::string_view bytes) const {
     std::uint64_t& hash = owner_->output_hashes_[launch_->name];
     if (!bytes.empty()) hash = hash_bytes(bytes, hash);

@@ -76,6 +76,7 @@ struct Run : Hosts, std::enable_shared_from_this<Run> {
                                                    : SupervisorProcess::Sharing::kNothing};
   bool has_stopped = false;
   std::map<NodeId, Host*> running;
+  std::set<NodeId> serving;
   std::map<NodeId, supervisor::HostLayout> next_layouts;  // until the supervisor has them
   std::set<std::string> machine_files;
   std::map<std::string, std::uint64_t> output_hashes;
@@ -100,6 +101,7 @@ class SteppedHost : public Host {
               run_->options,
               run_->open,
               run_->running,
+              run_->serving,
               [this](Note note) { send(std::move(note)); },
               at_first_use_ != nullptr} {
     PLUMB_ASSERT(!run_->running.contains(world.self), "a host boots while it is up");

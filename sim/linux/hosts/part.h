@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "sim/linux/hosts/hosts.h"
@@ -22,6 +23,7 @@ struct Link {
   const Options& options;
   const Note& open;  // the first request of the run
   const std::map<NodeId, Host*>& running;
+  std::set<NodeId>& serving;  // the hosts on which a command of Role::kServer runs
   // Queues a note for a step in a later event of the same instant. What a Part sends from its
   // constructor arrives before any command starts.
   std::function<void(Note)> send;

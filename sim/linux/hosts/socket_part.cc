@@ -5,10 +5,14 @@
 #include <cstring>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
+#include "nodes/base/hash.h"
+#include "sim/linux/hosts/name_server.h"
 #include "sim/linux/hosts/tcp_connection.h"
 
 namespace plumbline::hosts {
@@ -142,7 +146,22 @@ class SocketPart : public Part {
     return *(connections_[id] = std::make_unique<TcpConnection>(link_, id, destroy_soon));
   }
 
+  // Docker shuffles the addresses of a name.
+  void answer_query(const socket_note::Datagram& query) {
+    const std::vector<supervisor::HostLayout>& layouts = link_.options.layouts;
+    std::vector<const supervisor::HostLayout*> running;
+    for (const NodeId node : link_.serving) running.push_back(&layouts.at(node.value - 1));
+    const Key key = Key("host.addresses").with(++queries_);
+    const std::uint64_t bits = world_.random.below(key, UINT64_MAX);
+    std::ranges::sort(running, {}, [&](const auto* one) { return combine(bits, one->address); });
+    const supervisor::ContainerLayout& asker = *layouts.at(world_.self.value - 1).container;
+    if (const std::optional<std::string> bytes = answer_name_query(query.bytes, asker, running))
+      link_.send(
+          socket_note::ToSupervisor::encode(socket_note::Datagram{query.to, query.from, *bytes}));
+  }
+
   void on(const socket_note::Datagram& datagram) {
+    if (datagram.to == supervisor::kNameServer) return answer_query(datagram);
     const DatagramHeader header{datagram.is_refusal ? DatagramHeader::kIcmp : DatagramHeader::kUdp,
                                 datagram.from.pack(), datagram.to.pack()};
     world_.transport.send(
@@ -167,6 +186,7 @@ class SocketPart : public Part {
   std::map<std::uint64_t, std::unique_ptr<TcpConnection>> connections_;
   std::deque<std::unique_ptr<TcpConnection>> ended_;
   std::uint64_t last_id_ = 1;
+  std::uint64_t queries_ = 0;
 };
 
 }  // namespace

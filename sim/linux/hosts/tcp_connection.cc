@@ -5,6 +5,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "nodes/base/marks.h"
+
 namespace plumbline::hosts {
 namespace {
 
@@ -71,6 +73,7 @@ void TcpConnection::adopt(std::unique_ptr<Stream> open) {
 }
 
 void TcpConnection::take(const socket_note::Payload& payload) {
+  mark_moment("sent-answer", "sent-request");
   outbox_ += payload.bytes;
   written_ += payload.bytes.size();
   has_output_.set();
@@ -110,6 +113,7 @@ void TcpConnection::read(Yield& yield) {
     last_arrival_ = link_.world.clock.now();
     if (*count == 0) break;
     received_ += *count;
+    mark_moment("received-request", "received-answer");
     send(socket_note::Payload{id_, {buffer.data(), *count}});
   }
   finish_reading();
@@ -130,6 +134,13 @@ void TcpConnection::write(Yield& yield) {
   stream_->finish_writing();
   has_written_all_ = true;
   if (has_read_all_) end();
+}
+
+void TcpConnection::mark_moment(std::string_view if_accepted, std::string_view if_connected) const {
+  if (!link_.is_server() || !stream_ ||
+      stream().peer().owner.machine == stream().end().owner.machine)
+    return;
+  marks::may_stall(Yield::never(), id_ % 2 == 1 ? if_accepted : if_connected);
 }
 
 void TcpConnection::finish_reading() {

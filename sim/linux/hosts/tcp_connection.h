@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "nodes/fiber/sync.h"
 #include "sim/linux/hosts/part.h"
@@ -48,6 +49,8 @@ class TcpConnection {
  private:
   void read(Yield& yield);
   void write(Yield& yield);
+  // A fault with a trigger may strike at bytes between a server and another host.
+  void mark_moment(std::string_view if_accepted, std::string_view if_connected) const;
   void finish_reading();
   void on_break();
   void expect_acknowledgement();

@@ -19,6 +19,7 @@
 #include "sim/linux/inputs/folder_view.h"
 #include "sim/linux/inputs/whole_file.h"
 #include "sim/linux/machine/disk_mounts.h"
+#include "sim/linux/machine/name_files.h"
 #include "sim/linux/machine/namespaces.h"
 
 namespace plumbline::supervisor {
@@ -155,10 +156,19 @@ void LayoutMounts::enter_image(DiskRoots& roots) {
   roots.all["/proc/"] = {};
   replace_in_image(devices.path(), "/dev", roots);
   replace_in_image(system.path(), "/sys", roots);
-  for (std::size_t i = 0; i < std::size(kNameFiles); ++i) {
-    // The image keeps its own accounts.
-    if (kNameFiles[i] != std::string_view("/etc/shadow"))
-      replace_in_image(hosts_folder_.path() + "/" + name_file_of(i), kNameFiles[i], roots);
+  if (host_.is_container()) {
+    for (const auto& [path, text] : name_files_of_container(host_.layout())) {
+      const fs::path own = next_layers();
+      require_of_machine(inputs::write_file(own, text), "write " + path);
+      replace_in_image(own, path, roots);
+      roots.all.at(path + "/").can_change = true;
+    }
+  } else {
+    for (std::size_t i = 0; i < std::size(kNameFiles); ++i) {
+      // The image keeps its own accounts.
+      if (kNameFiles[i] != std::string_view("/etc/shadow"))
+        replace_in_image(hosts_folder_.path() + "/" + name_file_of(i), kNameFiles[i], roots);
+    }
   }
   if (host_.is_container()) std::ofstream("/.dockerenv").flush();
   fs::remove("/etc/hostname");

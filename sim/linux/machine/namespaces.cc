@@ -23,6 +23,7 @@
 #include "sim/linux/machine/split_overlay.h"
 #include "sim/linux/protocol/host_protocol.h"
 #include "sim/linux/protocol/lines.h"
+#include "sim/linux/protocol/socket_notes.h"
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/linux_numbers.h"
 #include "sim/linux/supervisor/machine_probe.h"
@@ -155,11 +156,8 @@ std::string accounts_without_passwords() {
 
 void mount_names(const std::vector<HostLayout>& servers) {
   std::string hosts = "127.0.0.1 localhost\n192.0.2.254 clients\n";
-  for (const HostLayout& one : servers) {
-    const std::uint32_t ip = one.address;
-    hosts += fmt::format("{}.{}.{}.{} {}\n", ip >> 24, ip >> 16 & 255, ip >> 8 & 255, ip & 255,
-                         fmt::join(one.names, " "));
-  }
+  for (const HostLayout& one : servers)
+    hosts += fmt::format("{} {}\n", dotted(one.address), fmt::join(one.names, " "));
   const std::string texts[] = {hosts, "passwd: files\ngroup: files\nhosts: files\n", "",
                                accounts_without_passwords()};
   for (int i = 0; const std::string path : kNameFiles) {

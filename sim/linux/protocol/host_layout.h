@@ -41,7 +41,7 @@ struct ContainerLayout {
   // The containers on one network reach each other, and find each other by these names.
   struct Network {
     std::string name;
-    std::vector<std::string> names = {};
+    std::vector<std::string> names = {};  // the first is that of the container
 
     bool operator==(const Network&) const = default;
   };
@@ -54,6 +54,7 @@ struct ContainerLayout {
   std::int64_t shared_memory_bytes = 64 << 20;  // the size of /dev/shm
   std::vector<Network> networks = {};
   std::string further_hosts = {};  // lines of /etc/hosts
+  std::string resolver = {};       // further lines of /etc/resolv.conf
 
   bool operator==(const ContainerLayout&) const = default;
 };

@@ -26,6 +26,10 @@ inline Ip ip_of_node(std::int64_t node, const std::vector<HostLayout>& servers) 
   return node <= std::ssize(servers) ? servers[static_cast<std::size_t>(node - 1)].address
                                      : kClientsIp;
 }
+inline std::string dotted(Ip ip) {
+  return std::to_string(ip >> 24) + "." + std::to_string(ip >> 16 & 255) + "." +
+         std::to_string(ip >> 8 & 255) + "." + std::to_string(ip & 255);
+}
 inline bool is_wildcard(Ip ip) { return ip == kAnyIp4 || ip == kAnyIp6 || ip == kAnyIp; }
 inline bool is_ip6(Ip ip) { return ip > kAnyIp4 && ip <= kAnyIp; }
 inline bool is_loopback(Ip ip) { return ip == kLoopback6 || ip >> 24 == 127; }
@@ -45,6 +49,9 @@ struct Endpoint {
   Ip ip = kAnyIp4;
   std::uint16_t port = 0;
 };
+
+// Of a container. The simulator answers its datagrams.
+inline constexpr Endpoint kNameServer = {0x7f00000b, 53};
 
 // Linux's range for sockets that ask for any port.
 inline std::uint16_t ephemeral_port(std::uint64_t count) {

@@ -34,6 +34,13 @@ bool has_room(const IpSocket& socket, const std::string& datagram) {
   return socket.queue.empty() || std::cmp_less_equal(size, socket.option(SOL_SOCKET, SO_RCVBUF));
 }
 
+bool share_network(const HostLayout& a, const HostLayout& b) {
+  constexpr auto kName = &ContainerLayout::Network::name;
+  return std::ranges::any_of(a.container->networks, [&](const ContainerLayout::Network& one) {
+    return std::ranges::contains(b.container->networks, one.name, kName);
+  });
+}
+
 }  // namespace
 
 IpSocket& Network::add(std::uint64_t id, int family, int type) {
@@ -148,6 +155,7 @@ std::pair<Endpoint, Endpoint> Network::route(IpSocket& socket, Endpoint to) {
 std::int64_t Network::node_at(Endpoint to) const {
   const auto server = std::ranges::find(host_.layouts, to.ip, &HostLayout::address);
   std::int64_t node = server == host_.layouts.end() ? 0 : server - host_.layouts.begin() + 1;
+  if (node != 0 && host_.is_container() && !share_network(host_.layout(), *server)) node = 0;
   if (is_own(to.ip)) node = host_.node;
   const bool is_for_client = to.ip == kClientsIp || (is_own(to.ip) && !host_.is_server());
   if (is_for_client && client_at_port.contains(to.port)) node = client_at_port[to.port];
@@ -156,7 +164,8 @@ std::int64_t Network::node_at(Endpoint to) const {
 
 void Network::send_datagram(socket_note::Datagram datagram) {
   datagram.node = node_at(datagram.to);
-  if (datagram.node == host_.node) return on(datagram);
+  const bool is_query = host_.is_container() && datagram.to == kNameServer;
+  if (datagram.node == host_.node && !is_query) return on(datagram);
   send(datagram);
 }
 

@@ -1,2 +1,3 @@
 plumbline_script(services $<TARGET_FILE:plumbline> NAME harness_services
   CASES Scripts Compose Example Long)
+plumbline_script(deployment $<TARGET_FILE:plumbline> NAME harness_deployment CASES Names Faults)

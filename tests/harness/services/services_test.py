@@ -97,7 +97,7 @@ class Scripts(WithImage):
                 self.assertIn(text, self.sim("--server=server.sh", *words, code=USAGE))
 
 
-class Compose(WithImage):
+class WithProject(WithImage):
     def project(self, top=None, **services):
         all_services = {name: {"image": "box", **one} for name, one in services.items()}
         self.write("compose.json",
@@ -107,6 +107,8 @@ class Compose(WithImage):
         shutil.rmtree(self.folder / "out", ignore_errors=True)
         return self.sim("compose.json", *(words or CALM), code=code)
 
+
+class Compose(WithProject):
     def test_a_service_completes_its_image_as_docker_does(self):
         show = 'echo "$@" $A ${B-unset} $C $(id -u) $PWD $(hostname) $HOSTNAME; ' + STAYS
         self.image("own", Entrypoint=["sh", "-c", show, "-"], Cmd=["usual"], WorkingDir="/srv",
@@ -216,8 +218,9 @@ class Compose(WithImage):
 
     def test_each_key_without_a_model_is_refused_by_name(self):
         needs = {"depends_on": {"b": {"condition": "service_started"}}}
-        self.project(a={"sysctls": {}, "network_mode": "host", "ports": [], "new_key": 1,
-                        "deploy": {"replicas": 3}, "command": "a string", "restart": "often"})
+        self.project(a={"sysctls": {"net.ipv4.tcp_retries2": 3}, "network_mode": "host", "ports": [],
+                        "new_key": 1, "deploy": {"restart_policy": {"condition": "often"}},
+                        "command": "a string", "restart": "often"})
         told = self.run_project(code=USAGE)
         for key in ("sysctls", "network_mode", "new_key", "deploy", "command", "restart"):
             self.assertIn(f"services.a.{key}: ", told)

@@ -127,6 +127,8 @@ std::unique_ptr<harness::Command> HostCommands::launch(NodeId host,
   launch.role = told.role;
   launch.is_from_parked_runtime = told.is_from_parked_runtime;
   launch.on_end = told.on_end;
+  launch.keeps_input_open = told.keeps_input_open;
+  launch.on_out_of_memory = told.on_out_of_memory;
   launch.on_crash = told.on_crash;
   launch.on_crash_of_child = told.on_crash_of_child;
   if (take_remark_) launch.on_remark = std::bind_front(take_remark_, host);

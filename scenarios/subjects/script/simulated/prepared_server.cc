@@ -158,6 +158,7 @@ Status read_compose_file(PreparedServer& server, const std::string& shown_path,
   for (compose::Entry& entry : *entries) {
     services.push_back(std::move(entry.service));
     server.hosts.layouts.push_back(std::move(entry.layout));
+    if (entry.second_layout) server.second_layouts[NodeId(services.size())] = *entry.second_layout;
   }
   server.file =
       harness::ServerFile::of_containers(shown_path, std::move(services), std::move(declared));

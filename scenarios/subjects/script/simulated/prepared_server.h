@@ -19,6 +19,8 @@ struct PreparedServer {
   harness::ServerFile file;
   hosts::Options hosts;
   std::vector<scenarios::Server> addresses;  // as the programs see them
+  // Of the services with a second image. These lack an address.
+  std::map<NodeId, supervisor::HostLayout> second_layouts = {};
   // Of the nodes whose setup() has run already, and how long that took.
   std::map<NodeId, sim::DiskState> disks = {};
   Duration setup_time = {};

@@ -150,6 +150,7 @@ std::unique_ptr<Node> ServerCluster::make_node(World& world) {
   state.started = now();
   state.has_ended = false;
   state.on_orderly_end = {};
+  state.is_start_due = false;
   state.crash.clear();
   state.log_begins = log_of(node).size();
   begin_counting(node);
@@ -163,14 +164,16 @@ void ServerCluster::launch_if_due(NodeId node) {
   NodeState& state = nodes_state_.at(node);
   if (state.server || !script_->lifecycles().may_start(node)) return;
   script_->lifecycles().note_start(node);
-  const harness::Container* const container = file().container_of(node);
+  const harness::Container* const container = present_file().container_of(node);
   harness::ChildOptions command =
-      container != nullptr ? file().program_on(server_->addresses, node, container->command)
+      container != nullptr ? present_file().program_on(server_->addresses, node, container->command)
                            : server_->command(node, std::string(harness::kSetUp) + harness::kStart,
                                               script_->variables_of(node));
   command.output = server_->log_of(node);
   hosts::Launch told;
   told.on_end = [this, node] { server_ended(node); };
+  told.keeps_input_open = container != nullptr && container->keeps_input_open;
+  told.on_out_of_memory = std::bind_front(&ServerCluster::note_out_of_memory, this, node);
   told.on_crash = [&state](const frames::Stack& stack) { state.crash = {stack}; };
   told.on_crash_of_child = [this, node](int status, const frames::Stacks& stacks) {
     run_->note_crash_of_child(node, harness::ProcessEnd::of_status(status), log_of(node),
@@ -198,6 +201,8 @@ bool ServerCluster::can(FaultKind kind) const {
   using enum FaultKind;
   if (kind == kLeaderHunt && !has_script_clients()) return system().has_raft_settings;
   if (kind == kPreempt || kind == kCrashAtCall) return true;
+  if (kind == kReplace) return scenario().subject().has_images;
+  if (kind == kUpgrade) return !server_->second_layouts.empty();
   if (family_of(kind) == scenarios::FaultFamily::kClient && has_test_commands()) return false;
   if (kind == kClientPause) return has_script_clients();
   if (const std::optional<bool> by_script = file().can_make(kind)) return *by_script;
@@ -208,7 +213,11 @@ bool ServerCluster::can(FaultKind kind) const {
 
 void ServerCluster::start(NodeId node) {
   if (!run_->may_start(node)) return;
+  NodeState& state = nodes_state_.at(node);
+  state.is_start_due = file().container_of(node) != nullptr && is_stopping(node);
+  if (state.is_start_due) return;
   kill(node);
+  if (std::exchange(state.is_replacement_due, false)) replace_container(node);
   run_->note_restart(node);
   SimCluster::start(node);
 }
@@ -217,10 +226,10 @@ void ServerCluster::wipe(NodeId node) { empty_disk(node); }
 
 void ServerCluster::wind_down(NodeId node, UniqueFunction<void()> done) {
   if (has_halted(node) || script_->lifecycles().rests(node)) return done();
+  if (file().container_of(node) != nullptr) return stop_container(node, std::move(done));
   NodeState& state = nodes_state_.at(node);
   state.on_orderly_end = std::move(done);
-  const harness::Container* const container = file().container_of(node);
-  state.server->signal(container != nullptr ? container->stop_signal : SIGTERM);
+  state.server->signal(SIGTERM);
 }
 
 std::string_view ServerCluster::log_of(NodeId node) const {
@@ -254,7 +263,8 @@ std::unique_ptr<hosts::Process> ServerCluster::execute(NodeId node, const std::s
                                                        TakeOutput take_output) {
   const harness::ChildOptions command =
       file().container_of(node) != nullptr
-          ? file().program_on(server_->addresses, node, {harness::ServerFile::kShell, "-c", line})
+          ? present_file().program_on(server_->addresses, node,
+                                      {harness::ServerFile::kShell, "-c", line})
           : server_->command(node, "\nset +e; cd $DATA; eval " + harness::quote_for_shell(line),
                              script_->variables_of(node));
   hosts::Launch launch = launch_of(node, command);

@@ -82,6 +82,9 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   std::unique_ptr<hosts::Process> execute(NodeId node, const std::string& line,
                                           TakeOutput take_output) override;
 
+  // -- server_containers.cc
+  bool plan_replacement(const Fault& fault, NodeId node) override;
+
   // -- server_disks.cc
   void set_disk_fault(NodeId node, const scenarios::DiskFault& fault) override;
   void power_loss(NodeId node) override;
@@ -111,7 +114,7 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
     return Cluster::is_ready_for(fault) && run_->may_begin(fault);
   }
   bool has_failed_over(const Fault& fault) const override;
-  bool has_met(const Fault& fault) const override { return run_->has_met(fault); }
+  bool has_met(const Fault& fault) const override;
   void fault_started(const Fault& fault) override;
   bool has_recovered(const std::set<NodeId>& /*outside*/) const override {
     return run_ && run_->has_recovered();
@@ -152,6 +155,14 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
     std::uint64_t start_ranks = 0;
     std::uint64_t ranks_so_far = 0;
     std::uint64_t picked_rank = 0;  // at which a fault may strike this start
+    bool has_written_in_service = false;
+    // Of a container.
+    bool is_start_due = false;  // when it has stopped
+    bool is_replacement_due = false;
+    bool is_upgraded = false;   // from its next start on
+    bool runs_upgrade = false;  // since its last start
+    bool has_outlasted_grace = false;
+    bool leads_the_test = false;
   };
   struct WaitingCrash {
     Fault fault;
@@ -160,6 +171,8 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   };
 
   const harness::ServerFile& file() const { return server_->file; }
+  // Its services have the versions that run at the moment.
+  const harness::ServerFile& present_file() const { return script_->file(); }
   bool has_script_clients() const { return scenarios::has_script_clients(scenario()); }
   bool has_test_commands() const;
   // For what only the simulator meets, such as a call without a model. Ends the run after this
@@ -181,6 +194,12 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   std::string_view log_of(NodeId node) const;
   std::string_view log_of_start(NodeId node) const;
   bool names_callers() const;
+
+  void stop_container(NodeId node, UniqueFunction<void()> done);
+  bool is_stopping(NodeId node) const;
+  void replace_container(NodeId node);
+  void note_out_of_memory(NodeId node, std::int64_t bytes);
+  std::vector<std::string> cautions_about_containers() const;
 
   void insert_prepared_disks();
   sim::Area area_of(scenarios::Structure where) const override;
@@ -241,6 +260,8 @@ class ServerCluster final : public scenarios::SimCluster, public programs::Inspe
   scenarios::Observer* store_observer_ = nullptr;  // null with the clients of a script
   bool has_made_mistake_ = false;
   std::map<NodeId, NodeState> nodes_state_;
+  std::vector<supervisor::HostLayout> layouts_;  // empty until a container is replaced
+  std::uint32_t last_address_ = 0;               // that a new container has got
   scenarios::Nemesis* nemesis_ = nullptr;
   std::function<void()> end_faults_;
   std::unique_ptr<harness::ScriptRun> run_;          // null until the hosts are open

@@ -76,7 +76,7 @@ void ServerCluster::prepare_commands() {
   const auto find = std::bind_front(&ServerCluster::find_templates, this);
   const auto program_of = [this](const harness::TestCommand& command, const std::string& log) {
     harness::ChildOptions program =
-        command.host ? file().program_on(server_->addresses, *command.host, {command.path})
+        command.host ? present_file().program_on(server_->addresses, *command.host, {command.path})
                      : harness::ChildOptions{
                            harness::ServerFile::kShell,
                            file().arguments(server_->addresses, NodeId(1),

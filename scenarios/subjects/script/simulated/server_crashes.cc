@@ -72,6 +72,7 @@ void ServerCluster::before_file_call(NodeId node, const sim::FileCall& call) {
                           ? !script_->has_called_setup_cluster()
                           : state.is_starting && !script_->is_ready(node);
   if (state.is_starting) state.ranks_so_far = state.calls.ranks();
+  if (!state.is_starting) state.has_written_in_service = true;
   const auto waiting = std::ranges::find_if(waiting_crashes_, [&](const WaitingCrash& one) {
     return may_crash(node, one) && picks(node, one.fault, counted);
   });

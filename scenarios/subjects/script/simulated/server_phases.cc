@@ -19,6 +19,7 @@ namespace {
 constexpr trace::Kind kFaultsBegin{"run.faults_begin", "the servers are ready; the faults begin"};
 
 constexpr Duration kWatchEvery = milliseconds(50);
+constexpr Duration kWritesWithin = seconds(15);
 
 // The service of Antithesis would declare the assertions of the code there.
 constexpr const char* kCatalogFolder = "/opt/antithesis/catalog";
@@ -215,6 +216,17 @@ std::optional<NodeId> ServerCluster::leader_from(NodeId node) const {
 
 bool ServerCluster::has_failed_over(const Fault& fault) const {
   return has_script_clients() ? script_->has_failed_over(fault) : Cluster::has_failed_over(fault);
+}
+
+// No fault of a disk waits for a service that writes no file, or only when it starts.
+bool ServerCluster::has_met(const Fault& fault) const {
+  const bool has_had_time = run_->began(Phase::kFaults).value_or(now()) + kWritesWithin < now();
+  const auto writes_nothing = [&](std::uint32_t node) {
+    return !nodes_state_.at(NodeId(node)).has_written_in_service &&
+           (has_had_time || std::ranges::contains(scenario().on_hosts().without_files, node));
+  };
+  return run_->has_met(fault) || (!file().services().empty() && !fault.nodes.empty() &&
+                                  std::ranges::all_of(fault.nodes, writes_nothing));
 }
 
 void ServerCluster::fault_started(const Fault& fault) {

@@ -165,6 +165,7 @@ class Preparations {
       if (Status works = outcome_of(*entry, nodes); !works) return works;
       if (Status fits = fit_script(scenario, entry->server->file); !fits) return fits;
       spare_hosts_with_commands(*entry->server, *program.server);
+      describe_services(*entry->server, *program.server);
       program.server->knows_leader =
           system_.has_raft_settings || entry->server->file.knows_leader();
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 
 #include "scenarios/run/temporary_folder.h"
 #include "scenarios/subjects/common/failures/crash_report.h"
@@ -113,6 +114,7 @@ void ServerCluster::judge(RunResult& result) const {
 
 void ServerCluster::revise_verdict(RunResult& result) const {
   judge(result);
+  std::ranges::move(cautions_about_containers(), std::back_inserter(result.cautions));
   remarks_.add_to(result);
   tally_.add_doubts(result);
 }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,12 +23,9 @@ namespace plumbline::servers {
 namespace {
 
 using harness::Service;
+using supervisor::dotted;
 using supervisor::HostLayout;
 using supervisor::Ip;
-
-std::string dotted(Ip ip) {
-  return fmt::format("{}.{}.{}.{}", ip >> 24, ip >> 16 & 255, ip >> 8 & 255, ip & 255);
-}
 
 // Those without a fixed address get the free ones beside the first that has one.
 Status assign_addresses(const std::vector<Service>& services, std::vector<HostLayout>& layouts) {
@@ -83,6 +81,12 @@ Status open_image_of(PreparedServer& server, NodeId node) {
   server.inputs[inputs::kImageInput + service.name] = hash_bytes(image->digest);
   if (service.container) {
     server.inputs[inputs::kServiceInput + service.name] = hash_of(service);
+    // The folder of an image is named by its digest.
+    if (const auto second = server.second_layouts.find(node);
+        second != server.second_layouts.end()) {
+      server.inputs[inputs::kImageInput + service.name + " after its upgrade"] =
+          hash_bytes(std::filesystem::path(second->second.image).filename().string());
+    }
   } else {
     layout.mounts.push_back({.source = here, .target = here, .is_read_only = true});
     server.file.add_environment(node, image->environment);
@@ -110,6 +114,32 @@ Status place_services(PreparedServer& server) {
     if (Status opened = open_image_of(server, node); !opened) return opened;
   }
   return {};
+}
+
+void describe_services(const PreparedServer& server, scenarios::ServerSpec& spec) {
+  const std::vector<Service>& services = server.file.services();
+  spec.without_files.clear();
+  spec.upgraded_jobs.clear();
+  spec.upgraded.clear();
+  std::set<NodeId> ordered;
+  const auto order = [&](this const auto& self, NodeId node) -> void {
+    if (!ordered.insert(node).second) return;
+    const harness::Container& container = *server.file.container_of(node);
+    for (const harness::Container::Need& need : container.needs) self(need.node);
+    if (server.second_layouts.contains(node))
+      (container.is_job ? spec.upgraded_jobs : spec.upgraded).push_back(node.value);
+  };
+  const auto is_volume = [](const supervisor::HostMount& mount) {
+    return mount.kind == supervisor::HostMount::Kind::kOwn && !mount.is_read_only;
+  };
+  for (NodeId node(1); node.value <= services.size(); ++node.value) {
+    if (server.file.container_of(node) == nullptr) continue;
+    order(node);
+    const bool has_written = server.start_ranks.contains(node) && server.start_ranks.at(node) > 0;
+    if (!has_written &&
+        std::ranges::none_of(server.hosts.layouts[node.value - 1].mounts, is_volume))
+      spec.without_files.push_back(node.value);
+  }
 }
 
 Status take_names(const harness::ServerFile& file, scenarios::Scenario& scenario) {

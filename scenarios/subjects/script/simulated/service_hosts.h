@@ -13,5 +13,8 @@ Status place_services(PreparedServer& server);
 
 // Tells the scenario the names of the nodes, and which of them faults spare. Errors: kInvalid.
 Status take_names(const harness::ServerFile& file, scenarios::Scenario& scenario);
+// After the preflight: tells the draw of faults which containers write no file, and which have an
+// upgrade.
+void describe_services(const PreparedServer& server, scenarios::ServerSpec& spec);
 
 }  // namespace plumbline::servers

@@ -80,10 +80,12 @@ bool is_occasionally_on(FaultKind kind, std::uint64_t seed) {
 void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
   const ServerSpec& server = *drawn.program->server;
   const Pacing& pacing = *server.pacing;
-  const auto one_of = [&](const std::vector<std::uint32_t>& nodes) {
-    return nodes[random.below(occasional_key("node"), nodes.size())];
-  };
+  const std::vector<std::uint32_t> nodes = exposed_nodes(drawn);
   const std::vector<std::uint32_t> disks = exposed_disks(drawn);
+  const std::uint32_t node = nodes[random.below(occasional_key("node"), nodes.size())];
+  const std::uint32_t writer = disks.empty() || std::ranges::contains(disks, node)
+                                   ? node
+                                   : disks[random.below(occasional_key("disk"), disks.size())];
   std::vector<FaultKind> allowed = server.occasional_faults;
   if (disks.empty())
     std::erase_if(allowed, [](FaultKind kind) { return family_of(kind) == FaultFamily::kDisk; });
@@ -100,7 +102,7 @@ void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
                 .kind = kind,
                 .at = end + milliseconds(pacing.interval_ms.low),
                 .duration = draw_length(kind, pacing, random, key.of("swarm.length")),
-                .nodes = {one_of(kind == kClockStep ? exposed_nodes(drawn) : disks)},
+                .nodes = {kind == kClockStep ? node : writer},
                 .amount = draw_amount(kind, random, key.of("swarm.amount"))};
     if (std::exchange(follows_slow_disk, kind == kDiskSlow)) {
       fault.at = end - microseconds(500);

@@ -134,7 +134,7 @@ class Faults(WithProject):
         self.run_project("--faults=kill,pause", "--time=6")
         hits = collections.Counter()
         for seed in range(1, 7):
-            began = json.loads(self.file_of_seed(seed, "verdict.json"))["fault_periods"]
+            began = json.loads(self.file_of_seed(seed, "verdict.json"))["faults"]
             hits.update(node for one in began for node in one["nodes"])
         self.assertLess(max(hits.values()), 1.6 * min(hits.values()), hits)
 

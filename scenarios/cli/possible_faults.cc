@@ -9,6 +9,7 @@
 #include "scenarios/processes/process_cluster.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/spec/fault_kinds.h"
+#include "scenarios/swarm/service_faults.h"
 #include "scenarios/swarm/swarm.h"
 
 namespace plumbline::cli {
@@ -83,7 +84,7 @@ std::vector<reports::NamedFault> demanded_faults(const Scenario& scenario) {
   using enum FaultKind;
   std::set<FaultKind> kinds = named_kinds(scenario);
   if (!scenario.on_hosts().own_faults.empty()) kinds.insert(kOwn);
-  const bool spares = !scenario.on_hosts().spared.empty();
+  const bool spares = !scenario.on_hosts().spared.empty() || scenarios::has_services(scenario);
   const bool alternates = scenario.program && scenario.program->fault_interval_ms;
   std::vector<reports::NamedFault> faults;
   for (const FaultKind kind : kinds) {

@@ -61,7 +61,8 @@ std::string describe_meeting(const Fault& fault, const std::vector<std::string>&
   if (fault.kind == FaultKind::kCrashAtCall) return met.front();
   if (fault.trigger) {
     const Duration delay = fault.trigger->delay;
-    const char* who = fault.nodes.size() != 1  ? "a node"
+    const char* who = fault.nodes.size() != 1
+                          ? (fault.trigger->at_own_node ? "the first" : "a node")
                       : fault.trigger->at_peer ? "its peer"
                                                : "it";
     return (delay.ns == 0 ? "when " : exact_quotient(delay.ns, 1'000'000) + " ms after ") + who +

@@ -32,7 +32,7 @@ Scenario draw_paced(Scenario scenario, KeyedRandom& random) {
                                random.seed());
   if (has_services(scenario) || !server.spared.empty()) aim_at_services(scenario, random);
   if (std::ranges::contains(named, FaultKind::kUpgrade)) add_deployment(scenario, random);
-  if (exposed_nodes(scenario).empty()) return scenario;
+  if (exposed_nodes(scenario, random.seed()).empty()) return scenario;
   add_occasional_faults(scenario, random);
   add_crashes_at_calls(scenario, random);
   return scenario;

@@ -80,8 +80,8 @@ bool is_occasionally_on(FaultKind kind, std::uint64_t seed) {
 void add_occasional_faults(Scenario& drawn, KeyedRandom& random) {
   const ServerSpec& server = *drawn.program->server;
   const Pacing& pacing = *server.pacing;
-  const std::vector<std::uint32_t> nodes = exposed_nodes(drawn);
-  const std::vector<std::uint32_t> disks = exposed_disks(drawn);
+  const std::vector<std::uint32_t> nodes = exposed_nodes(drawn, random.seed());
+  const std::vector<std::uint32_t> disks = exposed_disks(drawn, random.seed());
   const std::uint32_t node = nodes[random.below(occasional_key("node"), nodes.size())];
   const std::uint32_t writer = disks.empty() || std::ranges::contains(disks, node)
                                    ? node
@@ -140,7 +140,7 @@ void add_crashes_at_calls(Scenario& drawn, KeyedRandom& random) {
     id = std::max(id, fault.id);
     fault.insists = fault.insists || fault.kind == kCrashAtCall;
   }
-  const std::vector<std::uint32_t> all = exposed_nodes(drawn);
+  const std::vector<std::uint32_t> all = exposed_nodes(drawn, random.seed());
   std::vector<Fault> added;
   for (const auto& [only, is_drawn, faults] : places) {
     // Entrypoints are written for a setup without faults, like the function `setup` of a script.

@@ -75,7 +75,8 @@ void prolong_one_outage(Scenario& drawn, const std::vector<std::uint32_t>& expos
   const Duration more = std::max(Duration(), length - outage.duration);
   postpone_from(outage.at + outage.duration, more, drawn);
   outage.duration = outage.duration + more;
-  outage.nodes = {exposed[random.seed() % exposed.size()]};
+  const std::uint64_t turn = random.seed() - random.seed() / 3;  // see exposed_nodes()
+  outage.nodes = {exposed[turn % exposed.size()]};
 }
 
 // Each is a node, and Fault::amount.
@@ -95,16 +96,18 @@ std::vector<std::pair<std::uint32_t, int>> draw_steps(const ServerSpec& server,
 
 }  // namespace
 
-std::vector<std::uint32_t> exposed_nodes(const Scenario& scenario) {
+std::vector<std::uint32_t> exposed_nodes(const Scenario& scenario, std::uint64_t seed) {
   std::vector<std::uint32_t> nodes;
   for (std::uint32_t node = 1; node <= scenario.cluster.nodes.low; ++node) {
     if (std::ranges::count(scenario.program->server->spared, node) == 0) nodes.push_back(node);
   }
-  return nodes;
+  const bool has_defaults = !scenario.on_hosts().occasional_faults.empty();
+  if (seed % 3 != 2 || nodes.empty() || !has_defaults || !has_services(scenario)) return nodes;
+  return {nodes[seed / 3 % nodes.size()]};
 }
 
-std::vector<std::uint32_t> exposed_disks(const Scenario& scenario) {
-  std::vector<std::uint32_t> nodes = exposed_nodes(scenario);
+std::vector<std::uint32_t> exposed_disks(const Scenario& scenario, std::uint64_t seed) {
+  std::vector<std::uint32_t> nodes = exposed_nodes(scenario, seed);
   std::erase_if(nodes, [&](std::uint32_t node) {
     return std::ranges::contains(scenario.on_hosts().without_files, node);
   });
@@ -112,14 +115,14 @@ std::vector<std::uint32_t> exposed_disks(const Scenario& scenario) {
 }
 
 void aim_at_services(Scenario& drawn, KeyedRandom& random) {
-  const std::vector<std::uint32_t> exposed = exposed_nodes(drawn);
+  const std::vector<std::uint32_t> exposed = exposed_nodes(drawn, random.seed());
   // All nodes may have the same image, and so test commands. Their network can still fail.
   if (exposed.empty()) {
     std::erase_if(drawn.faults,
                   [](const Fault& one) { return family_of(one.kind) != FaultFamily::kNetwork; });
     return;
   }
-  const std::vector<std::uint32_t> disks = exposed_disks(drawn);
+  const std::vector<std::uint32_t> disks = exposed_disks(drawn, random.seed());
   for (Fault& fault : drawn.faults) {
     const bool needs_files = family_of(fault.kind) == FaultFamily::kDisk && !disks.empty();
     aim(fault, needs_files ? disks : exposed, static_cast<std::size_t>(drawn.cluster.nodes.low),

@@ -14,11 +14,11 @@ inline bool has_services(const Scenario& scenario) {
   return scenario.subject().has_hosts && !scenario.program->node_names.empty();
 }
 
-// Those that drawn faults may hit.
-std::vector<std::uint32_t> exposed_nodes(const Scenario& scenario);
-
+// Those that the drawn faults of this seed may hit. A restart would cure a service that has not
+// survived the fault of another, so every third seed with the default faults hits only one.
+std::vector<std::uint32_t> exposed_nodes(const Scenario& scenario, std::uint64_t seed);
 // Of those, the ones that may write a file.
-std::vector<std::uint32_t> exposed_disks(const Scenario& scenario);
+std::vector<std::uint32_t> exposed_disks(const Scenario& scenario, std::uint64_t seed);
 
 // Gives the drawn faults of a paced swarm other targets, among the exposed nodes, and makes
 // one of them outlast the usual timeouts.

@@ -53,6 +53,13 @@ TEST(ServiceFaults, HitAnyExposedServicesAndEachHasLongOutages) {
   for (const std::uint32_t node : {1, 2, 3}) EXPECT_NEAR(long_outages[node], 44, 12) << node;
 }
 
+TEST(ServiceFaults, HitOnlyOneServiceInEveryThirdSeed) {
+  for (const std::uint32_t node : {1, 2, 3}) {
+    for (const Fault& fault : draw_for_four_services({4}, 3 * node - 1).faults)
+      EXPECT_EQ(fault.nodes, std::vector{node});
+  }
+}
+
 TEST(ServiceFaults, LeaveTheDisksOfServicesWithoutFilesAlone) {
   std::set<std::uint32_t> full;
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {

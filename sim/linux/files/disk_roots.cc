@@ -1,8 +1,11 @@
 #include "sim/linux/files/disk_roots.h"
 
 #include <fcntl.h>
+#include <sys/xattr.h>
 
+#include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <string_view>
 #include <utility>
 
@@ -27,6 +30,11 @@ std::string in_same_volume(const std::pair<const std::string, DiskRoot>& root,
 }
 
 }  // namespace
+
+bool is_opaque(const std::string& folder) {
+  char value = 0;
+  return ::getxattr(folder.c_str(), "user.overlay.opaque", &value, 1) == 1 && value == 'y';
+}
 
 std::map<std::string, DiskRoot>::const_iterator DiskRoots::innermost(
     const std::string& real_path) const {
@@ -83,6 +91,21 @@ bool DiskRoots::has_lower(const std::string& real_path) const {
   return root != all.end() && real_path.size() > root->first.size() &&
          ::fstatat(root->second.lower.get(), real_path.c_str() + root->first.size(), &file,
                    AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+bool DiskRoots::shows_lower(const std::string& real_path) const {
+  if (!has_lower(real_path)) return false;
+  const auto root = innermost(real_path);
+  if (!root->second.same_as.empty()) return shows_lower(in_same_volume(*root, real_path));
+  std::filesystem::path upper = root->second.upper.path();
+  return std::ranges::none_of(std::filesystem::path(real_path.substr(root->first.size())),
+                              [&](const auto& name) { return is_opaque(upper /= name); });
+}
+
+bool DiskRoots::is_in_memory(dev_t device) const {
+  return std::ranges::any_of(all, [&](const auto& root) {
+    return root.second.kind == DiskRoot::Kind::kMemory && root.second.device == device;
+  });
 }
 
 // No file of a lower layer can move without a record, and so its path still names it.

@@ -36,7 +36,13 @@ struct DiskRoot {
   // Whether this mount has files of its own that a program can change, and the layer with those.
   bool can_change = false;
   Descriptor upper = Descriptor();
+  // The owner of a folder in memory.
+  unsigned user = 0;
+  unsigned group = 0;
 };
+
+// Whether this folder of an upper layer hides all names of the lower one.
+bool is_opaque(const std::string& folder);
 
 // What programs see of a file in an overlay of the layout, until the host changes it.
 struct LowerFile : images::FileFacts {
@@ -61,6 +67,9 @@ class DiskRoots {
 
   // Whether the image or the machine has this name, which would show again at the next start.
   bool has_lower(const std::string& real_path) const;
+  // The same, but no new folder hides it.
+  bool shows_lower(const std::string& real_path) const;
+  bool is_in_memory(dev_t device) const;
   // `real` is the status of a file without a record.
   std::optional<LowerFile> lower_file(const std::string& real_path, const struct stat& real) const;
 

@@ -77,7 +77,7 @@ PlannedWrite write_bytes(Mirror& mirror, ThreadId process, RealFile& file, const
   if (!access.offset && (access.flags & RWF_APPEND) != 0) ::lseek(real, write.offset, SEEK_SET);
   write.size = access.offset ? ::pwrite(real, bytes.data(), write.size, write.offset)
                              : ::write(real, bytes.data(), write.size);
-  if (write.size < 0 && errno == ENOSPC)
+  if (write.size < 0 && errno == ENOSPC && !mirror.roots().is_in_memory(file.status.st_dev))
     require_of_machine(false, "keep the files of the hosts in memory");
   fail_unless(write.size >= 0, errno);
   bytes.resize(write.size);

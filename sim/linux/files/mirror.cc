@@ -40,7 +40,8 @@ bool is_open_elsewhere(const Descriptor& file) {
 // Any change of attributes lets an overlay copy a file, which may then have another inode. A folder
 // needs no copy. Returns false if the host cannot change the file.
 bool raise_to_upper(RealFile& file, mode_t mode) {
-  if (S_ISDIR(mode) && mode == file.status.st_mode) return true;
+  if (S_ISDIR(mode) && mode == file.status.st_mode)
+    return ::access(file.handle.path().c_str(), W_OK) == 0 || errno != EROFS;
   const int result = S_ISLNK(mode) ? ::fchownat(file.handle.get(), "", 0, 0, AT_EMPTY_PATH)
                                    : ::chmod(file.handle.path().c_str(), mode & ALLPERMS);
   return result == 0 && ::fstat(file.handle.get(), &file.status) == 0;
@@ -55,6 +56,11 @@ Mirror::Mirror(Host& host)
       roots_(host.roots),
       has_layout_(host.has_image() || (host.is_server() && !host.layout().mounts.empty())) {
   if (host.kernel.starts == 1) remove_records_of(host.node);
+  for (const auto& [path, root] : roots_.all) {
+    if (root.user == 0 && root.group == 0) continue;
+    RealFile folder = find_file(path);
+    add_record(folder) = {.user = root.user, .group = root.group, .node = host.node};
+  }
 }
 
 // The files of /dev/shm stay until a loss of power.

@@ -15,6 +15,7 @@
 
 #include "sim/linux/files/file_model.h"
 #include "sim/linux/files/linux_fs.h"
+#include "sim/linux/files/lower_folders.h"
 #include "sim/linux/machine/split_overlay.h"
 #include "sim/linux/supervisor/calls.h"
 
@@ -22,6 +23,7 @@ namespace plumbline::supervisor {
 namespace {
 
 void log_read_only(Program& program, const std::string& path) {
+  if (program.host->has_image()) return;  // its user has asked for that
   warn_once(program,
             "cannot change " + path +
                 ", which is read-only; use $DATA or $TMPDIR, or name its folder in HOST_FOLDERS");
@@ -154,6 +156,10 @@ void remove_name(Mirror& mirror, Thread& thread, const Call& call, const PathArg
   change_folder(mirror, thread, path);
 }
 
+bool exchanges_names(const Call& call) {
+  return call.number == SYS_renameat2 && (call.args[4] & RENAME_EXCHANGE) != 0;
+}
+
 void rename_now(Mirror& mirror, Thread& thread, const Call& call, const std::string& from,
                 const std::string& to) {
   const RealFile moved = find_for_change(mirror, from);
@@ -176,7 +182,7 @@ void rename_now(Mirror& mirror, Thread& thread, const Call& call, const std::str
   mirror.touch(old_folder);
   if (!old_name) return finish({});
   const std::string name = mirror.name_on_disk(moved).value();
-  const bool is_exchange = call.number == SYS_renameat2 && (call.args[4] & RENAME_EXCHANGE) != 0;
+  const bool is_exchange = exchanges_names(call);
   mirror.hide_lower(moved, old_path);
   mirror.hide_lower(replaced, path);
   mirror.send(file_note::Rename{*old_name, name, is_exchange});
@@ -192,6 +198,9 @@ void rename_file(Mirror& mirror, Thread& thread, const Call& call, const PathArg
                  const PathArgument& target) {
   const std::string from = locate(mirror.program, thread, call, source);
   const std::string to = locate(mirror.program, thread, call, target);
+  if (make_movable(mirror, thread, from) ||
+      (exchanges_names(call) && make_movable(mirror, thread, to)))
+    return;
   const auto rename = [&mirror, &thread, call, from, to](const file_note::Done&) {
     rename_now(mirror, thread, call, from, to);
   };

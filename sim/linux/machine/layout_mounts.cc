@@ -10,10 +10,13 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <ranges>
 #include <set>
+#include <sstream>
 #include <string_view>
 #include <utility>
 
+#include "nodes/base/parse_number.h"
 #include "nodes/base/percent.h"
 #include "sim/linux/files/real_file.h"
 #include "sim/linux/inputs/folder_view.h"
@@ -21,6 +24,8 @@
 #include "sim/linux/machine/disk_mounts.h"
 #include "sim/linux/machine/name_files.h"
 #include "sim/linux/machine/namespaces.h"
+#include "sim/linux/supervisor/calls.h"
+#include "sim/linux/supervisor/linux_numbers.h"
 
 namespace plumbline::supervisor {
 namespace {
@@ -42,10 +47,22 @@ const images::FileTable& table_of_image(const std::string& image) {
   return tables[image] = std::move(*table);
 }
 
+// A link that leads to nothing counts too.
+fs::path without_links(const fs::path& path, int& links_left) {
+  fs::path whole;
+  for (std::error_code missing; const fs::path& name : path) {
+    whole = (whole / name).lexically_normal();
+    if (fs::is_symlink(whole, missing) && links_left-- > 0)
+      whole = without_links(whole.parent_path() / fs::read_symlink(whole), links_left);
+  }
+  return whole;
+}
+
 // Returns its path without links. Outside of an image, its folder may be read-only.
 std::string make_mount_point(const std::string& target, bool is_folder) {
   std::error_code error;
-  fs::path whole = fs::weakly_canonical(target, error);
+  int links_left = 40;  // as on Linux
+  fs::path whole = without_links(target, links_left);
   if (!whole.has_filename()) whole = whole.parent_path();
   if (!fs::exists(whole, error)) {
     fs::create_directories(whole, error);
@@ -69,10 +86,38 @@ void bind_at(const std::string& source, const std::string& target) {
       "mount " + target);
 }
 
-void mount_memory(const std::string& target) {
-  require_of_machine(
-      ::mount("tmpfs", target.c_str(), "tmpfs", 0, "size=4g,nr_inodes=1m,mode=1777") == 0,
-      "mount " + target);
+// The options and their defaults are Docker's. This may change `mount.is_read_only`.
+DiskRoot mount_memory(HostMount& mount, mode_t mode = S_ISVTX | ACCESSPERMS) {
+  static const std::set<std::string> kWithoutEffect = {
+      "",        "defaults", "suid",        "nosuid",     "dev",  "nodev", "atime",
+      "noatime", "relatime", "strictatime", "nodiratime", "sync", "async", "rprivate"};
+  DiskRoot root{.kind = DiskRoot::Kind::kMemory, .is_of_layout = true, .can_change = true};
+  std::string of_kernel = fmt::format("size=4g,nr_inodes=1m,mode={:o}", mode & ALLPERMS);
+  unsigned long flags = MS_NOEXEC;
+  std::istringstream options(mount.options);
+  for (std::string option; std::getline(options, option, ',');) {
+    const std::string name = option.substr(0, option.find('='));
+    const std::string value = option.substr(std::min(name.size() + 1, option.size()));
+    const auto number = parse_number<unsigned>(value.substr(0, value.find('%')));
+    if (option == "ro" || option == "rw") {
+      mount.is_read_only = option == "ro";
+    } else if (option == "exec" || option == "noexec") {
+      flags = option == "exec" ? 0 : MS_NOEXEC;
+    } else if ((name == "uid" || name == "gid") && number) {
+      (name == "uid" ? root.user : root.group) = *number;
+    } else if (name == "size" && value.ends_with('%') && number) {
+      of_kernel += fmt::format(",size={}", kMemoryBytes * *number / 100);
+    } else if (name == "size" || name == "mode" || name == "nr_inodes") {
+      of_kernel += "," + option;
+    } else if (!kWithoutEffect.contains(option)) {
+      throw Stopped{"cannot-start", fmt::format("cannot mount on {}: the option {} has no model; "
+                                                "remove it",
+                                                mount.target, option)};
+    }
+  }
+  require_of_machine(::mount("tmpfs", mount.target.c_str(), "tmpfs", flags, of_kernel.c_str()) == 0,
+                     fmt::format("mount {} with the options \"{}\"", mount.target, mount.options));
+  return root;
 }
 
 // As a container gets it, whatever the image has under this name.
@@ -83,28 +128,28 @@ void replace_in_image(const std::string& source, const std::string& target, Disk
   roots.all[path + "/"] = {};
 }
 
-void copy_from_image(const DiskRoots& roots, const fs::path& from, const fs::path& to) {
-  const RealFile original = find_file(from, /*follows_link=*/false);
-  const std::optional<LowerFile> facts = roots.lower_file(from, original.status);
-  if (!facts || S_ISFIFO(facts->mode)) return;
-  if (S_ISDIR(facts->mode)) {
-    fs::create_directory(to);
-    for (const fs::path& inner : std::set<fs::path>(fs::directory_iterator(from), {}))
-      copy_from_image(roots, inner, to / inner.filename());
-  } else {
-    fs::copy(from, to, fs::copy_options::copy_symlinks);
-  }
-  if (!S_ISLNK(facts->mode)) fs::permissions(to, fs::perms(facts->mode & ALLPERMS));
-  RealFile copy = find_file(to, /*follows_link=*/false);
-  add_record(copy) = {.user = facts->user, .group = facts->group, .modified = facts->modified_ns};
+// A volume has the files of its image, also where another mount hides them.
+bool begins_with_image(const HostMount& mount) {
+  if (mount.image.empty()) return false;
+  const images::FileTable& table = table_of_image(mount.image);
+  return table.contains(mount.target) && S_ISDIR(table.at(mount.target).mode);
 }
 
-// A volume has the files of the image, also where another mount hides them.
-void begin_with_image(const DiskRoot& image, const std::string& target, DiskRoot& volume) {
-  const auto listed = image.table->find(target);
-  if (listed == image.table->end() || !S_ISDIR(listed->second.mode)) return;
-  volume.lower = Descriptor(::openat(image.lower.get(), target.c_str() + 1, O_PATH | O_CLOEXEC));
-  volume.table = image.table;
+void copy_from_image(const HostMount& mount, const Descriptor& image, const std::string& folder) {
+  const images::FileTable& table = table_of_image(mount.image);
+  for (const auto& [path, facts] : std::ranges::subrange(table.find(mount.target), table.end())) {
+    if (!path.starts_with(mount.target)) break;
+    if (!(path + "/").starts_with(mount.target + "/") || S_ISFIFO(facts.mode)) continue;
+    const fs::path to = folder + path.substr(mount.target.size());
+    if (S_ISDIR(facts.mode)) {
+      fs::create_directory(to);
+    } else {
+      fs::copy(image.path() + path, to, fs::copy_options::copy_symlinks);
+    }
+    if (!S_ISLNK(facts.mode)) fs::permissions(to, fs::perms(facts.mode & ALLPERMS));
+    RealFile copy = find_file(to, /*follows_link=*/false);
+    add_record(copy) = {.user = facts.user, .group = facts.group, .modified = facts.modified_ns};
+  }
 }
 
 void check_mount(const HostMount& mount, const Descriptor& source) {
@@ -116,7 +161,7 @@ void check_mount(const HostMount& mount, const Descriptor& source) {
   if (target == "/" || target == "/dev/" || target.starts_with("/proc/") ||
       target.starts_with(kHostsFolder))
     refuse("the host needs that folder as it is; choose another target");
-  if (source.get() >= 0 && !fs::is_directory(source.path()) && !fs::is_regular_file(source.path()))
+  if (source.get() >= 0 && fs::is_other(source.path()) && mount.source != "/dev/null")
     refuse(mount.source + " is neither a file nor a folder; leave out this mount");
 }
 
@@ -126,8 +171,12 @@ LayoutMounts::LayoutMounts(const Host& host) : host_(host), hosts_folder_(open_p
   std::vector<HostMount> mounts = host.layout().mounts;
   std::ranges::stable_sort(mounts, {}, &HostMount::target);
   for (const HostMount& mount : mounts) {
-    const bool is_of_machine = mount.kind == HostMount::Kind::kOfMachine;
-    mounts_.push_back({mount, is_of_machine ? open_path(mount.source) : Descriptor()});
+    const bool is_volume = mount.kind != HostMount::Kind::kOfMachine;
+    const bool has_image = is_volume && !mount.image.empty();
+    if (has_image) table_of_image(mount.image);
+    mounts_.push_back({mount, open_path(has_image   ? mount.image + images::kRootName
+                                        : is_volume ? ""
+                                                    : mount.source)});
     check_mount(mount, mounts_.back().source);
   }
 }
@@ -176,23 +225,38 @@ void LayoutMounts::enter_image(DiskRoots& roots) {
 }
 
 // Like Docker, it fills an empty volume when a host first mounts it.
-std::string LayoutMounts::prepare_volume(const HostMount& mount, const DiskRoots& roots) const {
-  const std::string folder = hosts_folder_.path() + "/.volumes/_" + encode_percent(mount.source);
+std::string LayoutMounts::prepare_volume(const Opened& one) const {
+  const std::string folder =
+      hosts_folder_.path() + "/.volumes/_" + encode_percent(one.mount.source);
   const std::string files = folder + "/files";
   fs::create_directories(files);
-  const DiskRoot* const below = roots.find(mount.target);
   if (fs::create_directory(fmt::format("{}/{}", folder, host_.node)) && fs::is_empty(files) &&
-      below != nullptr && below->table != nullptr && roots.has_lower(mount.target))
-    copy_from_image(roots, mount.target, files);
+      begins_with_image(one.mount))
+    copy_from_image(one.mount, one.source, files);
   return files;
+}
+
+// The disk names the files of a volume by `target`, its path without links. An upgrade must keep
+// it.
+void LayoutMounts::check_place(const Opened& one, const std::string& target) const {
+  if (one.mount.image.empty() || one.mount.image == host_.layout().image) return;
+  const auto find = [&](const std::string& path, Word rules) {
+    const Word how[] = {O_PATH | O_CLOEXEC, /*mode=*/0, kResolveInRoot | rules};
+    const long found = ::syscall(kOpenat2, one.source.get(), path.c_str(), how, sizeof how);
+    return RealFile(static_cast<int>(found)).status.st_ino;
+  };
+  if (find(one.mount.target, 0) == find(target, kResolveNoSymlinks)) return;
+  throw Stopped{"cannot-start", "cannot keep the volume at " + one.mount.target +
+                                    ": its links lead "
+                                    "elsewhere in the second image; choose a target without links"};
 }
 
 // Of the mounts of one volume, the one that gives its files their paths on the disk. A start
 // restores the files through it, and the volume begins with the image's files at its target.
 const LayoutMounts::Opened& LayoutMounts::main_mount_of(const Opened& one) const {
-  const auto rank = [this](const HostMount& mount) {
-    if (!host_.has_image()) return std::pair(!mount.is_read_only, false);
-    const images::FileTable& table = table_of_image(host_.layout().image);
+  const auto rank = [](const HostMount& mount) {
+    if (mount.image.empty()) return std::pair(!mount.is_read_only, false);
+    const images::FileTable& table = table_of_image(mount.image);
     const auto inner = table.upper_bound(mount.target + "/");
     return std::pair(!mount.is_read_only,
                      inner != table.end() && inner->first.starts_with(mount.target + "/"));
@@ -228,17 +292,23 @@ void LayoutMounts::mount_again(HostMount& mount, const HostMount& main, DiskRoot
 
 void LayoutMounts::mount_one(Opened& one, DiskRoots& roots) {
   const std::string source = one.source.path();
-  const bool is_file = one.source.get() >= 0 && fs::is_regular_file(source);
-  const std::string& target = one.mount.target = make_mount_point(one.mount.target, !is_file);
+  const bool is_file = one.source.get() >= 0 && !fs::is_directory(source);
+  const RealFile hidden = find_file(one.mount.target);
+  const std::string target = make_mount_point(one.mount.target, !is_file);
+  if (one.mount.kind == HostMount::Kind::kOwn) check_place(one, target);
+  one.mount.target = target;
   check_mount(one.mount, one.source);  // a link may have led elsewhere
   DiskRoot root{.kind = DiskRoot::Kind::kOverlay, .is_of_layout = true};
   if (one.mount.kind == HostMount::Kind::kMemory) {
-    root.kind = DiskRoot::Kind::kMemory;
-    mount_memory(target);
-    root.can_change = true;
+    const std::optional<LowerFile> facts = roots.lower_file(target, hidden.status);
+    root = hidden.exists() ? mount_memory(one.mount, facts ? facts->mode : hidden.status.st_mode)
+                           : mount_memory(one.mount);
   } else if (one.mount.kind == HostMount::Kind::kShared) {
     root.kind = DiskRoot::Kind::kShared;
-    bind_at(prepare_volume(one.mount, roots), target);
+    bind_at(prepare_volume(one), target);
+  } else if (is_file && one.mount.source == "/dev/null") {
+    root = {};
+    bind_at(source, target);
   } else if (is_file) {
     // An overlay needs a folder.
     const std::string copy = next_layers();
@@ -247,9 +317,12 @@ void LayoutMounts::mount_one(Opened& one, DiskRoots& roots) {
     if (root.can_change) fs::copy_file(source, copy);
     bind_at(one.mount.is_read_only ? source : copy, target);
   } else {
-    root.lower = std::move(one.source);
-    if (one.mount.kind == HostMount::Kind::kOwn && host_.has_image())
-      begin_with_image(roots.all.at("/"), target, root);
+    if (one.mount.kind == HostMount::Kind::kOfMachine) {
+      root.lower = std::move(one.source);
+    } else if (begins_with_image(one.mount)) {
+      root.lower = open_path(source + target);
+      root.table = &table_of_image(one.mount.image);
+    }
     require_of_machine(mount_overlay(target, root, next_layers()),
                        "mount " + one.mount.source + ", which must have no mounts in it");
   }
@@ -276,13 +349,16 @@ void LayoutMounts::mount_all(DiskRoots& roots) {
   }
   if (roots.is_of_layout("/run")) {
     replace_in_image(hosts_folder_.path(), kHostsFolder, roots);
-    mount_memory(make_mount_point(kProcLists, /*is_folder=*/true));
+    HostMount lists{.target = make_mount_point(kProcLists, /*is_folder=*/true)};
+    mount_memory(lists);
     roots.all[kProcLists] = {};
   }
   for (const Opened& one : mounts_) {
     require_of_machine(!one.mount.is_read_only || make_read_only(one.mount.target),
                        "protect " + one.mount.target);
   }
+  if (host_.has_image() && host_.layout().container && host_.layout().container->is_read_only)
+    require_of_machine(make_read_only("/"), "protect the root");
 }
 
 }  // namespace plumbline::supervisor

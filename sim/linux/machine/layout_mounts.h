@@ -20,14 +20,15 @@ class LayoutMounts {
  private:
   struct Opened {
     HostMount mount;
-    Descriptor source;
+    Descriptor source;  // of a volume: the root of its image
   };
 
   void enter_image(DiskRoots& roots);
   const Opened& main_mount_of(const Opened& one) const;
   void mount_one(Opened& one, DiskRoots& roots);
   void mount_again(HostMount& mount, const HostMount& main, DiskRoots& roots) const;
-  std::string prepare_volume(const HostMount& mount, const DiskRoots& roots) const;
+  std::string prepare_volume(const Opened& one) const;
+  void check_place(const Opened& one, const std::string& target) const;
   std::string next_layers();
 
   const Host& host_;

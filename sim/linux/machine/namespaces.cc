@@ -203,6 +203,13 @@ void show_checkout(const inputs::FolderView& view) {
 
 bool make_read_only(const std::string& path) { return change_mounts(path, kReadOnly, 0); }
 
+void while_writable(const std::string& path, const std::function<void()>& work) {
+  const bool is_lifted =
+      ::access(path.c_str(), W_OK) != 0 && errno == EROFS && change_mounts(path, 0, kReadOnly);
+  work();
+  require(!is_lifted || make_read_only(path), "protect " + path);
+}
+
 Namespaces::Namespaces()
     : namespaces_{hold("/proc/self/ns/mnt"), hold("/proc/self/ns/net"), hold("/proc/self/ns/ipc")},
       root_(hold("/")) {}

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,8 @@ std::string layers_of_shared(const std::string& folder);
 inline std::string name_file_of(std::size_t index) { return ".names" + std::to_string(index); }
 // For one mount, without those in it. Returns false, with errno, if Linux refuses.
 bool make_read_only(const std::string& path);
+// Lets the supervisor change the mount at `path` during `work`, also if it is read-only.
+void while_writable(const std::string& path, const std::function<void()>& work);
 
 // Keeps the namespaces for mounts, network and IPC in which it was constructed.
 class Namespaces {

@@ -2,11 +2,12 @@
 
 #include <fcntl.h>
 #include <sys/sendfile.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
+
+#include "sim/linux/files/disk_roots.h"
 
 namespace plumbline::supervisor::park {
 namespace {
@@ -27,12 +28,6 @@ bool is_mount_point(const std::string& path) {
   struct statx status{};
   return ::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &status) == 0 &&
          (status.stx_attributes & kMountRoot) != 0;
-}
-
-// Whether this folder of an upper layer hides all names of the lower one.
-bool is_opaque(const std::string& folder) {
-  char value = 0;
-  return ::getxattr(folder.c_str(), "user.overlay.opaque", &value, 1) == 1 && value == 'y';
 }
 
 void remove_tree(const std::string& path) {
@@ -141,7 +136,9 @@ void Folders::copy() const {
   for (const Mount& mount : mounts_) {
     spaces_.at(mount.location.host)->enter();
     std::map<ino_t, std::string> links;
-    for (const Entry& entry : mount.entries) copy_entry(mount, entry, links);
+    while_writable(mount.location.path, [&] {
+      for (const Entry& entry : mount.entries) copy_entry(mount, entry, links);
+    });
   }
 }
 

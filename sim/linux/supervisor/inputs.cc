@@ -92,10 +92,13 @@ bool note_path_of_call(Program& program, const Thread& thread, const Call& call)
 
 void note_executable(Program& program, const Thread& thread) {
   std::error_code error;
-  const std::string path =
-      std::filesystem::read_symlink(fmt::format("/proc/{}/exe", thread.tid()), error);
+  note_input(program,
+             std::filesystem::read_symlink(fmt::format("/proc/{}/exe", thread.tid()), error));
+}
+
+void note_input(Program& program, const std::string& path, bool is_folder) {
   const std::string input = path_on_machine(program, path);
-  if (input.starts_with('/')) add_input(program, input);
+  if (input.starts_with('/')) add_input(program, is_folder ? input + "/" : input);
 }
 
 }  // namespace plumbline::supervisor

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string>
+
 #include "sim/linux/threads/program.h"
 
 // Collects the paths of the machine that a program uses, in Program::new_inputs.
@@ -14,5 +16,7 @@ bool note_path_of_call(Program& program, const Thread& thread, const Call& call)
 
 // REQUIRES: the thread has stopped at an exec.
 void note_executable(Program& program, const Thread& thread);
+// For a path of the host, which the program uses without naming it.
+void note_input(Program& program, const std::string& path, bool is_folder = false);
 
 }  // namespace plumbline::supervisor

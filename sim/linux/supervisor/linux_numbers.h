@@ -11,6 +11,7 @@ constexpr long kFaccessat2 = 439;
 constexpr long kEpollPwait2 = 441;
 constexpr long kMountSetattr = 442;
 constexpr unsigned kResolveNoSymlinks = 4;
+constexpr unsigned kResolveInRoot = 16;
 constexpr int kIpv6MulticastAll = 29;
 constexpr unsigned kMapDroppable = 8;
 

@@ -9,6 +9,7 @@
 
 #include "nodes/base/assert.h"
 #include "sim/linux/machine/host_users.h"
+#include "sim/linux/machine/namespaces.h"
 #include "sim/linux/park/command.h"
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/host.h"
@@ -69,7 +70,10 @@ class ProcessModel : public Model {
     Invocation invocation{launch.words, launch.environment, launch.folder, launch.logs_stdout,
                           /*leaves_group=*/false};
     std::error_code error;
-    if (!launch.folder.empty()) std::filesystem::create_directories(launch.folder, error);
+    const auto create_folder = [&] { std::filesystem::create_directories(launch.folder, error); };
+    if (!launch.folder.empty()) create_folder();
+    if (error == std::errc::read_only_file_system && host_.has_image())
+      while_writable("/", create_folder);
     if (error) {
       throw Stopped{"cannot-start", "cannot start a command in " + launch.folder + ": " +
                                         error.message() + "; choose another folder"};

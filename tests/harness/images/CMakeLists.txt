@@ -1,1 +1,2 @@
 plumbline_script(evidence $<TARGET_FILE:plumbline> NAME harness_images)
+plumbline_script(volumes $<TARGET_FILE:plumbline> NAME harness_volumes)

@@ -1,6 +1,7 @@
 // on_images PLAN
 // Carries out a plan on servers with layouts, and prints the results. Both are JSON:
-//   {"seed": 1, "hosts": [{"image": REFERENCE, "mounts": [[KIND, SOURCE, TARGET, IS_READ_ONLY]]}],
+//   {"seed": 1, "hosts": [{"image": REFERENCE, "is_read_only": false, "mounts": [
+//       [KIND, SOURCE, TARGET, IS_READ_ONLY, {"image": REFERENCE or "", "options": ""}]]}],
 //    "steps": [{"host": 1, "run": WORDS, "user": "", "folder": "", "env": [], "waits": true},
 //              {"host": 1, "end": "kill" or "power"}, {"host": 1, "read": PATH}]}
 
@@ -34,8 +35,13 @@ supervisor::HostLayout layout_of(const json& host, std::uint32_t node) {
                       : one[0] == "shared" ? kShared
                       : one[0] == "memory" ? kMemory
                                            : kOfMachine;
-    layout.mounts.push_back({kind, one[1], one[2], one.size() > 3 && one[3] == true, layout.image});
+    const json more = one.size() > 4 ? one[4] : json::object();
+    std::string image = more.value("image", host.value("image", ""));
+    if (!image.empty()) image = images::open_image(image, ".")->folder;
+    layout.mounts.push_back(
+        {kind, one[1], one[2], one.size() > 3 && one[3] == true, image, more.value("options", "")});
   }
+  if (host.value("is_read_only", false)) layout.container = {.is_read_only = true};
   return layout;
 }
 

@@ -224,7 +224,10 @@ class Mounts(Planned):
                              (["memory", "", "here"], "absolute"),
                              (["memory", "", "/srv/su"], "folder on /srv/su"),
                              (["memory", "", "/srv/su/x"], "/srv/su/x"),
-                             (["machine", "/dev/null", "/x"], "neither a file nor a folder")):
+                             (["machine", "/dev/zero", "/x"], "neither a file nor a folder"),
+                             (["memory", "", "/x", False, {"options": "huge=always"}], "huge"),
+                             (["memory", "", "/x", False, {"options": "uid=db"}], "uid=db"),
+                             (["memory", "", "/x", False, {"options": "mode=9"}], "mode=9")):
             results = self.carry_out(sh(":"), hosts=[{**self.host, "mounts": [mount]}])
             self.assertIn(words, results["stopped"])
 
@@ -234,6 +237,96 @@ class Mounts(Planned):
             change = sh(f"cd {top}; mv tree moved; rm moved/*.*; sync")
             self.assertEqual(self.texts(change, POWER, sh(f"cd {top}; find"), hosts=[{}]),
                              ["", ".\n./moved\n"])
+
+
+class Volumes(Planned):
+    TREE = ("find . | sort | xargs stat -c '%n %a %u %g %i'; "
+            "find . -type f | sort | xargs cat; stat -c %Y */deep/c")
+
+    def setUp(self):
+        super().setUp()
+        self.data = self.image("data", self.busybox, tar(
+            folder("v", 0o750, uid=70), folder("v/t", 0o2770, uid=7, gid=8), entry("v/t/a", b"a\n"),
+            folder("v/t/deep", 0o700, uid=9), entry("v/t/deep/c", b"c\n", mode=0o600, uid=5),
+            symlink("v/t/link", "a"), folder("v/t/empty"), symlink("etc/localtime", "../no/zone"),
+            folder("hidden", 0o751, uid=70), entry("conf", b"text\n"), entry("v-not")))
+
+    def with_mounts(self, *mounts, **more):
+        return [{**self.data, "mounts": mounts, **more}]
+
+    def test_a_folder_of_a_volume_or_a_bind_mount_keeps_all_when_it_moves(self):
+        (self.folder / "t/deep").mkdir(parents=True)
+        for name in ("a", "deep/c"):
+            (self.folder / "t" / name).write_text(name + "\n")
+        look = sh(self.TREE, folder="/v")
+        # A copy by mv would have other numbers of inodes.
+        for mount in (["own", "", "/v"], ["machine", str(self.folder), "/v"]):
+            before, _, moved, killed, _, cut, again = self.texts(
+                look, sh("exec 3>>/v/t/a; mv /v/t /v/u; echo more >&3"), look, KILL, look,
+                sh("mkdir /v/t; sync"), POWER, sh("rmdir /v/t; cd /v; " + self.TREE),
+                sh("cd /v; mv u t; " + self.TREE), hosts=self.with_mounts(mount))
+            expected = before.replace("\na\n", "\na\nmore\n")
+            self.assertEqual([moved, killed, cut], [expected.replace("./t", "./u")] * 3)
+            self.assertEqual(again, expected)
+
+    def test_a_loss_of_power_leaves_a_moved_folder_whole_under_one_name(self):
+        look, found = sh(self.TREE, folder="/v"), set()
+        for seed in range(8):
+            before, _, after = self.texts(look, sh("mv /v/t /v/u"), POWER, look, seed=seed,
+                                          hosts=self.with_mounts(["own", "", "/v"]))
+            self.assertEqual(after.replace("./u", "./t"), before)
+            found.add(after.split()[5])
+        self.assertEqual(found, {"./t", "./u"})
+
+    def test_the_process_that_moves_a_folder_keeps_it_open(self):
+        (self.folder / "t/deep").mkdir(parents=True)
+        (self.folder / "x").mkdir()
+        code = ("import ctypes, os; os.chdir('/v/t/deep'); t = os.open('..', 0); "
+                "print(ctypes.CDLL(None).renameat2(0, b'/v/t', 0, b'/v/x', 2)); os.fsync(t); "
+                "os.mkdir('new', dir_fd=t); print(os.getcwd(), os.get_inheritable(t), "
+                "sorted(os.listdir('/v/x')), os.listdir('/v/t'))")
+        self.assertEqual(self.texts({"run": ["python3", "-Sc", code]},
+                                    hosts=[{"mounts": [["machine", str(self.folder), "/v"]]}]),
+                         ["0\n/v/x/deep False ['deep', 'new'] []\n"])
+
+    def test_a_volume_begins_with_its_own_image_or_with_nothing(self):
+        look = sh("stat -c '%n %a %u' /v /v/* /srv/db /new; cat /v/t/a; ls /srv/db")
+        for kind in ("own", "shared"):
+            host = {**self.host, "mounts": [[kind, "a", "/v", False, self.data],
+                                            [kind, "b", "/srv/db", False, {"image": ""}],
+                                            [kind, "c", "/new"]]}
+            self.assertEqual(self.texts(look, hosts=[host]),
+                             ["/v 750 70\n/v/t 2770 7\n/srv/db 755 0\n/new 755 0\na\n"])
+
+    def test_a_volume_whose_place_differs_between_two_images_is_refused(self):
+        host = {**self.data, "mounts": [["own", "", "/var/run/db", False, self.host]]}
+        self.assertIn("links lead elsewhere", self.carry_out(sh(":"), hosts=[host])["stopped"])
+
+    def test_a_folder_in_memory_has_its_options(self):
+        hosts = self.with_mounts(*(["memory", "", target, False, {"options": options}]
+                                   for target, options in (
+            ("/hidden", ""), ("/new", "size=50%"), ("/ro", "ro,nosuid"),
+            ("/own", "mode=700,uid=999,gid=5,size=64k,noexec,exec"))))
+        step = sh("stat -c '%a %u %g' /hidden /new /own; touch /ro/x || :; for d in new own; do "
+                  "echo 'echo runs' >/$d/x; chmod +x /$d/x; /$d/x || :; done; "
+                  "stat -c %u /own; dd if=/dev/zero of=/own/y bs=4k count=20 || wc -c </own/y")
+        for text in self.texts(step, KILL, step, hosts=hosts):
+            self.assertRegex(text, "(?s)^751 0 0\n1777 0 0\n700 999 5\n.*Read-only.*"
+                                   "/new/x: Permission denied\nruns\n999\n.*No space.*\n61440\n$")
+
+    def test_a_file_can_cover_a_dangling_link_and_the_null_device_a_file(self):
+        (self.folder / "zone").write_text("UTC\n")
+        hosts = self.with_mounts(["machine", str(self.folder / "zone"), "/etc/localtime", True],
+                                 ["machine", "/dev/null", "/conf"])
+        step = sh("echo lost >/conf; cat /etc/localtime /no/zone /conf; test -c /conf")
+        self.assertEqual(self.texts(step, POWER, step, hosts=hosts), ["UTC\nUTC\n"] * 2)
+
+    def test_a_read_only_root_leaves_its_mounts_writable(self):
+        hosts = self.with_mounts(["own", "", "/v/t"], ["memory", "", "/m"], is_read_only=True)
+        step = sh("for f in /conf /v/x x /v/t/x /m/x /dev/shm/x; do "
+                  "if touch $f 2>/dev/null; then echo $f; fi; done; sync", folder="/work")
+        self.assertEqual(self.texts(step, POWER, step, hosts=hosts),
+                         ["/v/t/x\n/m/x\n/dev/shm/x\n"] * 2)
 
 
 class Long(Planned):

@@ -122,6 +122,7 @@ Status settle_program(scenarios::Scenario& scenario, std::string_view origin,
   };
   const bool has_record = std::ranges::any_of(
       program.variables, [](const std::string& one) { return one.starts_with("PATH="); });
+  const bool is_replay = !program.follows_shell;
   program.follows_shell = program.follows_shell || !has_record;
   if (Status complete = check_secrets(program, origin); !complete) return complete;
   // The secrets of runtimes, such as the login at a server of packages, belong to the machine.
@@ -131,7 +132,18 @@ Status settle_program(scenarios::Scenario& scenario, std::string_view origin,
   }
   const std::string folder = scenarios::choose_folder(program, origin);
   const ProgramSpec here = scenarios::in_folder(program, folder);
-  if (scenario.subject().has_images) return adopt(tried(here), program);
+  if (scenario.subject().has_images) {
+    // Compose names a project after its folder, and a replay needs the recorded names of images.
+    ProgramSpec shown = program;
+    if (shown.shown_as.empty()) shown.shown_as = program.folder;
+    shown.folder = folder;
+    if (is_replay && shown.shown_as.starts_with('/') &&
+        std::filesystem::path(shown.shown_as).filename() !=
+            std::filesystem::path(folder).filename()) {
+      if (Tried other = tried(shown); other.trial.works) return adopt(std::move(other), program);
+    }
+    return adopt(tried(here), program);
+  }
   const ProgramSpec of_shell = with_runtimes_of_shell(here, has_record);
 
   // A replay prefers the recorded variables. A test of today's program needs a reason to use them.

@@ -9,12 +9,14 @@
 #include <utility>
 
 #include "nodes/base/for_terminal.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/lower_case.h"
 #include "real/asio/typed_file.h"
 #include "scenarios/processes/launch/child_process.h"
 #include "scenarios/processes/launch/launch_command.h"
 #include "scenarios/run/temporary_folder.h"
 #include "scenarios/subjects/compose/project.h"
+#include "sim/linux/inputs/whole_file.h"
 
 namespace plumbline::compose {
 namespace {
@@ -47,11 +49,20 @@ bool ends_like_yaml(const std::string& path) {
   return ending == ".yaml" || ending == ".yml";
 }
 
-Result<std::string> resolve(const std::string& path, const std::vector<std::string>& variables) {
+Result<std::string> resolve(const std::filesystem::path& path,
+                            const std::filesystem::path& shown_path,
+                            const std::vector<std::string>& variables) {
   const scenarios::TemporaryFolder folder;
   const Result<std::string>& scratch = folder.path();
   if (!scratch) return scratch.error();
   std::vector<std::string> words = {"-c", kResolve, *scratch + "/json"};
+  // The names of images and hosts begin with that of the project. Later files override this one.
+  if (const std::string name = shown_path.parent_path().filename();
+      name != path.parent_path().filename()) {
+    inputs::write_file(*scratch + "/name.json", dump_json_lossy(nlohmann::json{{"name", name}}));
+    words.insert(words.end(),
+                 {"--project-directory", path.parent_path(), "--file", *scratch + "/name.json"});
+  }
   std::string named;
   for (const std::filesystem::path& file : with_override_file(path)) {
     words.insert(words.end(), {"--file", file.string()});
@@ -65,13 +76,13 @@ Result<std::string> resolve(const std::string& path, const std::vector<std::stri
   if (end->code == 0) return text_of_file(*scratch + "/json");
   if (end->code == kHasNoCompose) {
     return Error{Errc::kInvalid,
-                 path +
+                 path.string() +
                      " needs Docker Compose 2 or later, which is not installed; install it, or "
                      "pass the output of this command from another machine: docker compose" +
                      named + " config --no-path-resolution --format json >compose.json"};
   }
   const Result<std::vector<std::string>> errors = real::read_typed_file(*scratch + "/errors");
-  std::string text = path + ": `docker compose config` ends with " + end->text();
+  std::string text = path.string() + ": `docker compose config` ends with " + end->text();
   for (const std::string& line : errors ? *errors : std::vector<std::string>())
     text += line.empty() ? "" : "\n  " + for_terminal(line);
   return Error{Errc::kInvalid, text};
@@ -94,10 +105,10 @@ std::vector<std::filesystem::path> with_override_file(const std::filesystem::pat
   return {path};
 }
 
-Result<std::string> read_config(const std::string& path,
+Result<std::string> read_config(const std::string& path, const std::string& shown_path,
                                 const std::vector<std::string>& variables) {
   Result<std::string> text = text_of_file(path);
-  return !text || !ends_like_yaml(path) ? std::move(text) : resolve(path, variables);
+  return !text || !ends_like_yaml(path) ? std::move(text) : resolve(path, shown_path, variables);
 }
 
 }  // namespace plumbline::compose

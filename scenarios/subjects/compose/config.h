@@ -16,7 +16,9 @@ bool is_compose_file(const std::string& path);
 std::vector<std::filesystem::path> with_override_file(const std::filesystem::path& path);
 
 // These files as JSON. Unless they are that already, Compose resolves them, with these variables
-// added to ours. Errors: kInvalid, with a line that begins with the path.
-Result<std::string> read_config(const std::string& path, const std::vector<std::string>& variables);
+// added to ours. `shown_path` is where a recorded run has had the file, whose folder names a
+// project without a name. Errors: kInvalid, with a line that begins with the path.
+Result<std::string> read_config(const std::string& path, const std::string& shown_path,
+                                const std::vector<std::string>& variables);
 
 }  // namespace plumbline::compose

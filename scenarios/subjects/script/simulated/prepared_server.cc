@@ -138,7 +138,7 @@ Status read_compose_file(PreparedServer& server, const std::string& shown_path,
     inputs::add_variables({}, server.hosts.secrets, server.inputs);
   };
   add_secrets(compose::secrets_beside(path));
-  const Result<std::string> config = compose::read_config(path, variables);
+  const Result<std::string> config = compose::read_config(path, shown_path, variables);
   if (!config) return config.error();
   Result<std::vector<compose::Entry>> entries = compose::parse_project(*config);
   if (entries) add_secrets(compose::secrets_of_services(path, *entries));

@@ -38,7 +38,8 @@ MemoryPiece piece_for_core(Mapping mapping, const std::set<std::uint64_t>& start
   const bool is_of_kernel = mapping.name.starts_with("[v");  // vdso, vvar, vsyscall
   const bool is_unused =
       mapping.used_bytes == 0 && !mapping.has_right('r') && !mapping.has_right('w');
-  if (is_of_kernel || is_unused) {
+  const bool is_hidden = mapping.flags.contains(" dd");  // by MADV_DONTDUMP
+  if (is_of_kernel || is_unused || is_hidden) {
     mapping.end = mapping.start;
   } else if (is_in_files && mapping.own_bytes == 0) {
     // The first page of an executable has its build id.

@@ -75,6 +75,8 @@ bool check_read(Mirror& mirror, Thread& thread, const Call& call) {
 void sync_file(Mirror& mirror, Thread& thread, const Call& call) {
   const RealFile file = find_file(mirror.program, thread, call, {.folder = 0});
   fail_unless(file.exists(), EBADF);
+  const int flags = ::fcntl(mirror.program.copy_of(thread, call.int_arg(0))->get(), F_GETFL);
+  fail_unless((flags & O_PATH) == 0, EBADF);
   thread.answer(0);
   if (call.number != SYS_syncfs) {
     fail_unless(S_ISREG(file.status.st_mode) || S_ISDIR(file.status.st_mode), EINVAL);

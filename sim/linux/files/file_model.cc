@@ -72,6 +72,13 @@ class FileModel final : public Model {
   }
 
   std::optional<std::string> text_in_proc(const Thread* owner, const std::string& name) override {
+    if (owner != nullptr && name == "/maps") {
+      return maps_text(*owner, [this](const std::string& path) {
+        const RealFile file = find_file(path);
+        return file.exists() ? std::optional(key_of(show_status(mirror_, shown_, file)))
+                             : std::nullopt;
+      });
+    }
     if (name != "/mounts" && (owner == nullptr || name != "/mountinfo")) return std::nullopt;
     return mounts_text(mirror_.host, shown_, name == "/mountinfo");
   }

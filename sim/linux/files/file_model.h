@@ -74,6 +74,7 @@ struct ShownNumbers {
   std::map<FileKey, ino_t> inodes;
   ino_t last_inode = 0;
 };
+struct stat show_status(const Mirror& mirror, ShownNumbers& shown, const RealFile& file);
 bool handle_stat_call(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call);
 // mount_list.cc: /proc/mounts, or with numbers mountinfo.
 std::string mounts_text(const Host& host, ShownNumbers& shown, bool has_numbers);

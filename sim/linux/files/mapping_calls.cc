@@ -23,6 +23,7 @@ struct MappedRange {
   ino_t inode;
   off_t from;  // in the file
   off_t to;
+  bool is_writable;
 };
 
 // The parts of shared mappings within the range that the call begins with.
@@ -41,9 +42,9 @@ std::vector<MappedRange> mapped_ranges(const Thread& thread, const Call& call) {
        from < last;) {
     const std::size_t slash = rest.find('/');
     if (!rights.ends_with('s') || slash == std::string::npos || to <= first) continue;
-    ranges.push_back({rest.substr(slash), inode,
-                      static_cast<off_t>(offset + std::max(first, from) - from),
-                      static_cast<off_t>(offset + std::min(last, to) - from)});
+    ranges.push_back(
+        {rest.substr(slash), inode, static_cast<off_t>(offset + std::max(first, from) - from),
+         static_cast<off_t>(offset + std::min(last, to) - from), rights.contains('w')});
   }
   return ranges;
 }
@@ -60,8 +61,9 @@ void sync_ranges(Mirror& mirror, Thread& thread, std::vector<MappedRange> ranges
   while (!ranges.empty()) {
     const MappedRange range = std::move(ranges.front());
     ranges.erase(ranges.begin());
-    const RealFile file = file_of(mirror, range);
+    RealFile file = file_of(mirror, range);
     if (!mirror.is_on_disk(file)) continue;
+    if (range.is_writable) mirror.touch(file);  // Linux does so at a store, which has no stop
     const auto go_on = [&mirror, &thread, ranges](const file_note::Done& done) {
       fail_unless(!done.has_failed, EIO);
       sync_ranges(mirror, thread, ranges);
@@ -109,6 +111,12 @@ bool handle_mapping_call(Mirror& mirror, bool& has_read_only_mapping, Thread& th
     case SYS_mprotect:
     case SYS_pkey_mprotect: make_writable(mirror, has_read_only_mapping, thread, call); break;
     case SYS_madvise:
+      if (call.int_arg(2) == MADV_FREE) {
+        // Otherwise the load of the machine would decide when the pages go.
+        mirror.program.scheduler.make_call_instant();
+        if (thread.attempt(call) == 0) thread.attempt_next(call.with(2, MADV_DONTNEED));
+        break;
+      }
       if (call.int_arg(2) != MADV_REMOVE) return false;
       remove_pages(mirror, thread, call);
       break;

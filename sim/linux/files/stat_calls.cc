@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <optional>
 #include <string>
 
@@ -65,6 +66,18 @@ struct stat show_lower(ShownNumbers& shown, struct stat file, const LowerFile& l
   if (S_ISDIR(file.st_mode)) file.st_nlink = 1;
   file.st_blksize = kBlockBytes;
   file.st_blocks = round_to_blocks(file.st_size) / 512;
+  return file;
+}
+
+// The supervisor has found `real_path`, so its own folder stands for that of the thread.
+struct stat with_owner_in_proc(const Program& program, const Thread& thread,
+                               const std::string& real_path, struct stat file) {
+  pid_t real = 0;
+  if (std::sscanf(real_path.c_str(), "/proc/%d", &real) != 1) return file;
+  const auto owner = program.threads.find(real == ::getpid() ? thread.id : program.id_of(real));
+  if (owner == program.threads.end()) return file;
+  file.st_uid = owner->second.settings.user.effective;
+  file.st_gid = owner->second.settings.group.effective;
   return file;
 }
 
@@ -210,18 +223,27 @@ ShownNumbers::ShownNumbers(const Mirror& mirror) : kernel(mirror.host.kernel) {
   }
 }
 
+struct stat show_status(const Mirror& mirror, ShownNumbers& shown, const RealFile& file) {
+  const auto lower = mirror.has_layout() && file.record == nullptr
+                         ? mirror.roots().lower_file(file.path(), file.status)
+                         : std::nullopt;
+  return lower ? show_lower(shown, file.status, *lower) : show_file(shown, file.status);
+}
+
 bool handle_stat_call(Mirror& mirror, ShownNumbers& shown, Thread& thread, const Call& call) {
   const auto& args = call.args;
   const auto look = [&](int folder, Word path, Word flags) {
     const struct stat real = stat_real(mirror.program, thread, folder, path, flags);
+    const auto find = [&] {
+      return find_file(mirror.program, thread, {SYS_newfstatat, {static_cast<Word>(folder), path}},
+                       {0, 1, path == 0 || (flags & AT_SYMLINK_NOFOLLOW) == 0});
+    };
+    if (shown.devices.contains(real.st_dev) && shown.devices.at(real.st_dev) == kProcDevice)
+      return with_owner_in_proc(mirror.program, thread, find().path(), show_file(shown, real));
     if (!mirror.has_layout() || find_record(real) != nullptr) return show_file(shown, real);
-    const RealFile file =
-        find_file(mirror.program, thread, {SYS_newfstatat, {static_cast<Word>(folder), path}},
-                  {0, 1, path == 0 || (flags & AT_SYMLINK_NOFOLLOW) == 0});
-    const auto lower = file.status.st_ino == real.st_ino
-                           ? mirror.roots().lower_file(file.path(), real)
-                           : std::nullopt;
-    return lower ? show_lower(shown, real, *lower) : show_file(shown, real);
+    const RealFile file = find();
+    return key_of(file.status) == key_of(real) ? show_status(mirror, shown, file)
+                                               : show_file(shown, real);
   };
   const auto answer = [&](Word address, const auto& file) {
     thread.store(address, file);

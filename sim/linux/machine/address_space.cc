@@ -8,6 +8,7 @@
 #include <sys/ptrace.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -140,7 +141,7 @@ bool answer_processor_query(Thread& thread) {
 }
 
 // Kernels differ in which anonymous neighbours they join or call [heap], and in [vsyscall].
-std::string maps_text(const Thread& thread) {
+std::string maps_text(const Thread& thread, const ShowFile& show) {
   std::vector<Mapping> shown;
   for (Mapping& next : read_mappings(thread.tid())) {
     if (next.name == "[heap]") next.name.clear();
@@ -156,9 +157,11 @@ std::string maps_text(const Thread& thread) {
   std::string text;
   for (Mapping& one : shown) {
     if (one.name.empty() && one.start <= heap && heap < one.end) one.name = "[heap]";
-    const std::string numbers = fmt::format(
-        "{:08x}-{:08x} {} {:08x} {} {} ", one.start, one.end, one.rights, one.offset,
-        one.has_file() ? "08:01" : "00:00", one.has_file() ? hash_name(one.name) >> 33 : 0);
+    std::optional<FileKey> file = one.has_file() ? show(one.name) : FileKey();
+    if (!file) file = {makedev(8, 1), hash_name(one.name) >> 33};
+    const std::string numbers =
+        fmt::format("{:08x}-{:08x} {} {:08x} {:02x}:{:02x} {} ", one.start, one.end, one.rights,
+                    one.offset, major(file->first), minor(file->first), file->second);
     text += one.name.empty() ? numbers + "\n" : fmt::format("{:72} {}\n", numbers, one.name);
   }
   return text;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
 #include "sim/linux/supervisor/calls.h"
@@ -44,10 +45,13 @@ std::optional<std::string> text_of_cgroup_file(const Program& program, const std
   const std::string name = path.substr(path.rfind('/') + 1);
   if (!cgroup_files().contains(name)) return std::nullopt;
   const std::int64_t limit = program.host->layout().container->memory_bytes;
+  const auto used = [&] {
+    return std::min<Word>(program.memory.total(program), limit == 0 ? kMemoryBytes : limit);
+  };
   if (name == "memory.max") return limit == 0 ? "max\n" : fmt::format("{}\n", limit);
-  if (name == "memory.current") return fmt::format("{}\n", 0);
+  if (name == "memory.current") return fmt::format("{}\n", used());
   if (name == "memory.stat")
-    return fmt::format("anon {}\nfile 0\ninactive_file 0\nactive_file 0\n", 0);
+    return fmt::format("anon {}\nfile 0\ninactive_file 0\nactive_file 0\n", used());
   if (name == "pids.current") return fmt::format("{}\n", program.threads.size());
   return cgroup_files().at(name) + "\n";
 }

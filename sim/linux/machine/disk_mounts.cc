@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "sim/linux/descriptors/descriptor.h"
+#include "sim/linux/files/real_file.h"
 #include "sim/linux/inputs/mounts.h"
 #include "sim/linux/machine/layout_mounts.h"
 #include "sim/linux/machine/namespaces.h"
@@ -66,7 +67,9 @@ void mount_shared_memory(const Host& host, DiskRoots& roots) {
       fmt::format("size={},mode=1777", host.layout().container->shared_memory_bytes);
   require_of_machine(::mount("tmpfs", "/dev/shm", "tmpfs", 0, options.c_str()) == 0,
                      "mount /dev/shm");
-  roots.all["/dev/shm/"] = {.kind = DiskRoot::Kind::kMemory, .can_change = true};
+  roots.all["/dev/shm/"] = {.kind = DiskRoot::Kind::kMemory,
+                            .device = find_file("/dev/shm").status.st_dev,
+                            .can_change = true};
 }
 
 }  // namespace

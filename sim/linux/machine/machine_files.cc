@@ -4,6 +4,7 @@
 #include <fstream>
 #include <map>
 #include <sstream>
+#include <string_view>
 #include <utility>
 
 #include "nodes/base/hash.h"
@@ -13,8 +14,14 @@
 namespace plumbline::supervisor {
 namespace {
 
-// Each process shows this size, because the real one depends on the machine's load.
-constexpr Word kProcessBytes = 64 << 20;
+// A process seems to have mapped this much more than it has resident.
+constexpr Word kIdleBytes = 64 << 20;
+
+std::string_view state_of(const Program& program, const Thread& thread) {
+  if (program.scheduler.is_paused(thread.id)) return "T (stopped)";
+  if (thread.waits_for_disk || thread.is_in_vfork) return "D (disk sleep)";
+  return program.scheduler.is_waiting(thread.id) ? "S (sleeping)" : "R (running)";
+}
 
 // Of the lines "name: value" before the first empty line, returns those that `values` names. An
 // empty value stands for the real one.
@@ -34,7 +41,7 @@ std::string rewrite_lines(const std::string& path,
 std::string status_text(const Program& program, const Thread& thread) {
   const ThreadId parent = program.family.at(thread.process).parent;
   const Affinity affinity = thread.settings.affinity;
-  std::map<std::string, std::string> values = {{"State", "R (running)"},
+  std::map<std::string, std::string> values = {{"State", std::string(state_of(program, thread))},
                                                {"Tgid", std::to_string(thread.process)},
                                                {"Pid", std::to_string(thread.id)},
                                                {"PPid", std::to_string(parent)},
@@ -42,8 +49,10 @@ std::string status_text(const Program& program, const Thread& thread) {
                                                {"Cpus_allowed", fmt::format("{:x}", affinity.mask)},
                                                {"Cpus_allowed_list", affinity.list()},
                                                {"Mems_allowed", "1"}};
-  for (const char* name : {"VmPeak", "VmSize", "VmHWM", "VmRSS", "VmData"})
-    values[name] = fmt::format("{} kB", kProcessBytes >> 10);
+  const Word resident = program.memory.resident(program, thread.process);
+  for (const char* name : {"VmHWM", "VmRSS", "VmData"})
+    values[name] = fmt::format("{} kB", resident >> 10);
+  values["VmPeak"] = values["VmSize"] = fmt::format("{} kB", (resident + kIdleBytes) >> 10);
   for (const char* name : {"Name", "Umask", "Uid", "Gid", "Groups", "Threads", "SigPnd", "ShdPnd",
                            "SigBlk", "SigIgn", "SigCgt", "CapEff"})
     values[name];
@@ -57,6 +66,12 @@ std::string status_text(const Program& program, const Thread& thread) {
   return rewrite_lines(fmt::format("/proc/{}/status", thread.tid()), values);
 }
 
+// For a Maelstrom node, whose stat passes.
+std::optional<FileKey> real_numbers_of(const std::string& path) {
+  struct stat file{};
+  return ::stat(path.c_str(), &file) == 0 ? std::optional(key_of(file)) : std::nullopt;
+}
+
 // The fields have the numbers of proc(5).
 std::string stat_text(const Program& program, const Thread& thread) {
   std::vector<std::string> fields = stat_fields_of(thread.tid());
@@ -65,7 +80,7 @@ std::string stat_text(const Program& program, const Thread& thread) {
   for (const int counter : {9, 10, 11, 12, 13, 15, 16, 17, 35, 40, 42, 43, 44, 52}) set(counter, 0);
   const Family::Member& process = program.family.at(thread.process);
   set(1, thread.id);
-  set(3, 'R');
+  set(3, state_of(program, thread).front());
   set(4, process.parent);
   set(5, process.group);
   set(6, process.session);
@@ -73,8 +88,9 @@ std::string stat_text(const Program& program, const Thread& thread) {
   set(18, 20 + thread.settings.nice);
   set(19, thread.settings.nice);
   set(22, (kUptimeAtStart + thread.started) / kTick);
-  set(23, kProcessBytes);
-  set(24, kProcessBytes / kPageBytes);
+  const Word resident = program.memory.resident(program, thread.process);
+  set(23, resident + kIdleBytes);
+  set(24, resident / kPageBytes);
   set(25, thread.settings.limits[RLIMIT_RSS].rlim_cur);
   set(28, fields[48 - 1]);  // the kernel's start of the stack depends on its auxiliary vector
   if (thread.id == thread.process) set(38, process.exit_signal);
@@ -108,11 +124,12 @@ std::optional<std::string> text_of_thread_file(const Program& program, const Thr
   if (name == "/status") return status_text(program, thread);
   if (name == "/auxv") return thread.auxiliary_vector;
   if (name == "/limits") return limits_text(thread);
-  if (name == "/maps") return maps_text(thread);
+  if (name == "/maps") return maps_text(thread, real_numbers_of);
   if (name == "/coredump_filter") return "00000033\n";
   if (name == "/oom_adj" || name == "/oom_score_adj") return "0\n";
-  if (name == "/statm") return fmt::format("{0} {0} 0 0 0 {0} 0\n", kProcessBytes / kPageBytes);
-  return std::nullopt;
+  if (name != "/statm") return std::nullopt;
+  const Word pages = program.memory.resident(program, thread.process) / kPageBytes;
+  return fmt::format("{0} {1} 0 0 0 {1} 0\n", pages + kIdleBytes / kPageBytes, pages);
 }
 
 bool is_unknown_setting(const std::string& path) {

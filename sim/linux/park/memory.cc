@@ -114,7 +114,8 @@ void read_memory(const Folders& folders, const NamelessFiles& nameless, ProcessP
                            .is_shared = real.has_right('s'),
                            .may_write = real.has_right('s') && real.flags.contains(" mw"),
                            .is_left_out_by_fork = real.flags.contains(" dc"),
-                           .is_wiped_by_fork = real.flags.contains(" wf")};
+                           .is_wiped_by_fork = real.flags.contains(" wf"),
+                           .is_left_out_of_core = real.flags.contains(" dd")};
     if (real.has_file()) find_source(folders, nameless, real, mapping);
     if (mapping.source != Source::kInherited && !mapping.is_shared && real.own_bytes > 0) {
       for (const Word page : memory.used_pages(real.start, real.end, /*only_own=*/true)) {
@@ -168,6 +169,8 @@ void map_again(Puppet& puppet, const ProcessPicture& process,
       checked(::pwrite(memory.get(), bytes.data(), bytes.size(), static_cast<off_t>(address)),
               "write a page");
     advise(puppet, mapping, MADV_DONTFORK, MADV_WIPEONFORK);
+    if (mapping.is_left_out_of_core)
+      puppet.call(SYS_madvise, mapping.start, mapping.size, MADV_DONTDUMP);
   }
 }
 

@@ -102,6 +102,7 @@ struct MappingPicture {
   bool may_write = false;
   bool is_left_out_by_fork = false;
   bool is_wiped_by_fork = false;
+  bool is_left_out_of_core = false;
   std::string path = {};
   dev_t device = 0;
   ino_t inode = 0;                      // or the id of the segment

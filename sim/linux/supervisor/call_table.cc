@@ -77,8 +77,10 @@ constexpr Condition kKeepsCpuidTrap = {
 constexpr const char* kOldText = "with the options of Linux 5.0";
 template <Word... kMore>
 constexpr Condition kOldAdvice = {
-    2, kIntBits, kOneOf<0, 1, 2, 3, 4, 8, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, kMore...>,
-    sizeof...(kMore) > 0 ? kOldText : "with the options of Linux 5.0, except for `MADV_REMOVE`"};
+    2, kIntBits, kOneOf<0, 1, 2, 3, 4, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, kMore...>,
+    sizeof...(kMore) > 0
+        ? kOldText
+        : "with the options of Linux 5.0, except for `MADV_FREE` and `MADV_REMOVE`"};
 template <int kIndex, Word kFlags>
 constexpr Condition kOldFlags = {kIndex, kIntBits & ~kFlags, kOneOf<0>, kOldText};
 constexpr Word kMemfdFlags = 0xfc00'0007;  // with the size of huge pages
@@ -153,7 +155,7 @@ constexpr CallRow kRows[] = {
      kNewOption.unless(kOldFlags<3, MREMAP_MAYMOVE | MREMAP_FIXED>)},
     {26, "msync", {kHex, kLong, kHex}, kPass, to(kDisk)},
     {27, "mincore", {kHex, kLong, kHex}, kPass},
-    {28, "madvise", {kHex, kLong, kInt}, kNewOption.unless(kOldAdvice<MADV_REMOVE>),
+    {28, "madvise", {kHex, kLong, kInt}, kNewOption.unless(kOldAdvice<MADV_FREE, MADV_REMOVE>),
      to(kDisk).otherwise(kNewOption).unless(kOldAdvice<>)},
     {29, "shmget", {kInt, kLong, kHex}, kRefuse, to(kIpc)},
     {30, "shmat", {kInt, kHex, kHex}, kRefuse, to(kIpc)},

@@ -4,6 +4,7 @@
 
 #include <csignal>
 #include <ctime>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -169,7 +170,9 @@ void trap_processor_queries(Program& program, const Thread& thread,
 // After int3. Returns false unless that stands for cpuid or xgetbv.
 bool answer_processor_query(Thread& thread);
 void answer_cpuid(Thread& thread);
-std::string maps_text(const Thread& thread);
+// `show` returns the numbers that stat shows for a path, or nothing if no file has it.
+using ShowFile = std::function<std::optional<FileKey>(const std::string& path)>;
+std::string maps_text(const Thread& thread, const ShowFile& show);
 
 // dispatch.cc: treats a call as its row of the table says.
 void dispatch_call(Program& program, Thread& thread, const Call& call);

@@ -39,6 +39,7 @@ std::string build_filter(Passing passing) {
     const Treatment& treatment = row.treatment(passing != Passing::kOfNode);
     const auto number = static_cast<int>(row.number);
     if (number == SYS_fork || number == SYS_vfork) continue;
+    if (passing == Passing::kOfHostWithMemoryLimit && is_memory_call(number)) continue;
     if (number == SYS_rt_sigaction) {
       // A rule can test an argument only once.
       std::vector<scmp_arg_cmp> others = {{0, SCMP_CMP_LT, SIGTRAP, 0},
@@ -81,6 +82,11 @@ std::string build_filter(Passing passing) {
 
 }  // namespace
 
+bool is_memory_call(long number) {
+  return number == SYS_mmap || number == SYS_munmap || number == SYS_mremap || number == SYS_brk ||
+         number == SYS_madvise;
+}
+
 bool is_watched(const Call& call) {
   switch (call.number) {
     case SYS_fork:
@@ -88,10 +94,8 @@ bool is_watched(const Call& call) {
     case SYS_clone:
       return (call.args[0] & CLONE_THREAD) == 0 && row_of(SYS_clone).on_node.lets_pass(call);
     case SYS_rt_sigaction: return call.args[0] == SIGCHLD || call.args[0] == SIGTRAP;
-    case SYS_mmap:
-      return (call.args[3] & MAP_ANONYMOUS) == 0 && row_of(SYS_mmap).on_host.lets_pass(call);
     case SYS_lseek: return call.args[2] >= SEEK_DATA;
-    default: return false;
+    default: return is_memory_call(call.number) && row_of(call.number).on_host.lets_pass(call);
   }
 }
 

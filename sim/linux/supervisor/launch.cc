@@ -31,7 +31,8 @@ constexpr int kFilterFailed = 255;
 [[noreturn]] void become_program(const Invocation& invocation, const std::array<int, 3>& streams,
                                  const std::string& filter) {
   set_own_traps(false);
-  ::personality(ADDR_NO_RANDOMIZE);  // probe_machine() reports if this fails
+  ::personality(ADDR_NO_RANDOMIZE);         // probe_machine() reports if this fails
+  ::prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);  // see memory_gauge.h
   for (int i = 0; i < 3; ++i) ::dup2(streams[i], i);
   if (invocation.logs_stdout) ::dup2(STDERR_FILENO, STDOUT_FILENO);
   descriptors::close_from(3);

@@ -3,6 +3,7 @@
 #include <elf.h>
 #include <fmt/format.h>
 #include <sched.h>
+#include <sys/mman.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -82,7 +83,12 @@ void Tracee::prepare_unseen_read(int descriptor) const {
 
 void Tracee::begin_watched_call() {
   const Call made = call();
-  if (made.number == SYS_mmap) return prepare_unseen_read(made.int_arg(4));
+  if (is_memory_call(made.number)) {
+    if (before_memory_call) before_memory_call();
+    if (made.number == SYS_mmap && (made.args[3] & MAP_ANONYMOUS) == 0)
+      prepare_unseen_read(made.int_arg(4));
+    return;
+  }
   if (made.number == SYS_lseek) return prepare_unseen_read(made.int_arg(0));
   if (made.number != SYS_rt_sigaction) {
     const Word flags = made.number == SYS_vfork ? CLONE_VM | CLONE_VFORK | SIGCHLD : SIGCHLD;

@@ -164,6 +164,7 @@ class Tracee {
   bool is_of_init = false;
   std::optional<Patience> patience = {};
   Observer* observer = nullptr;
+  std::function<void()> before_memory_call = {};  // one that passes; see filter.h
   // Set when the thread changes the action for SIGCHLD. /proc does not show SA_NOCLDWAIT.
   std::optional<Family::ChildAction> new_child_action = {};
   std::optional<SignalAction> new_trap_action = {};  // the same for SIGTRAP

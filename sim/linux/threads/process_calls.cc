@@ -133,6 +133,7 @@ void handle_prctl(Program& program, Thread& thread, const Call& call) {
       fail_unless(call.args[1] != 0, EFAULT);
       thread.store<int>(call.args[1], program.family.at(thread.process).is_subreaper);
       return thread.answer(0);
+    case PR_SET_THP_DISABLE:  // the machine has no huge pages
     case PR_SET_PTRACER: break;
     default: return;
   }

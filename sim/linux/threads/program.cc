@@ -109,6 +109,7 @@ void Program::start_command(CommandId command, const Invocation& invocation, std
   PLUMB_ASSERT(!commands_.contains(command), std::to_string(command));
   const Passing passing = strace                      ? Passing::kNothing
                           : host == nullptr           ? Passing::kOfNode
+                          : memory_limit() != 0       ? Passing::kOfHostWithMemoryLimit
                           : host->may_have_late_files ? Passing::kOfHostWithLateFiles
                                                       : Passing::kOfHost;
   const Tracee first =
@@ -266,6 +267,26 @@ void Program::send_death_signals() {
   }
 }
 
+Word Program::memory_limit() const {
+  if (host == nullptr || !host->is_container() || dump) return 0;
+  return host->layout().container->memory_bytes;
+}
+
+std::optional<int> Program::run_within_memory(Thread& thread) {
+  const Word limit = memory_limit();
+  if (limit == 0) return preempter.run(*this, thread, std::exchange(thread.signal, 0));
+  thread.before_memory_call = [this, limit] {
+    if (!dump) memory.check(*this, limit);
+  };
+  const std::optional<int> stop = preempter.run(*this, thread, std::exchange(thread.signal, 0));
+  thread.before_memory_call = {};
+  // After a clone, an exec or an end, the kernel has other threads than this object.
+  const int event = stop.value_or(0) >> 16;
+  if (!stop || (WIFSTOPPED(*stop) && (event < PTRACE_EVENT_FORK || event > PTRACE_EVENT_EXEC)))
+    memory.check(*this, limit);
+  return stop;
+}
+
 void Program::run_thread(Thread& thread) {
   watches.remove(thread.id);
   running_command = thread.command;
@@ -278,7 +299,7 @@ void Program::run_thread(Thread& thread) {
     PLUMB_ASSERT(!thread.is_in_vfork, std::to_string(thread.id));
     clock_page.publish(scheduler, wall_offset);
     clock_page.publish_processor(thread.processor());
-    const std::optional<int> stop = preempter.run(*this, thread, std::exchange(thread.signal, 0));
+    const std::optional<int> stop = run_within_memory(thread);
     clock_page.count_reads(scheduler);
     if (const auto action = std::exchange(thread.new_child_action, {}))
       family.set_child_action(thread.process, *action);
@@ -305,6 +326,10 @@ void Program::run_thread(Thread& thread) {
     fail_call(thread, EFAULT);
   } catch (const CallError& error) {
     fail_call(thread, error.number);
+  } catch (const OutOfMemory& excess) {
+    clock_page.count_reads(scheduler);
+    bytes_at_kill_ = excess.bytes;
+    kill_all();
   }
 }
 
@@ -367,6 +392,7 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   if (flags & CLONE_CHILD_SETTID) child.store(call.args[3], id);
   if (flags & CLONE_CHILD_CLEARTID) child.clear_at_exit = call.args[3];
   threads.emplace(id, child);
+  if (child.process == id) memory.note_change(*this, child);
   if (calls_until_burst && !is_vfork && !symbols::is_build_tool(executable_of(thread).native()) &&
       *std::exchange(calls_until_burst, kCallsBetweenBursts) <= 0) {
     is_at_burst = true;
@@ -386,6 +412,7 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
 }
 
 void Program::on_exec(Thread& thread) {
+  memory.note_change(*this, thread);
   clear_process(thread.process);
   family.execute(thread.process);
   thread.clear_at_exit = 0;
@@ -466,7 +493,9 @@ void Program::end_command(CommandId command, int status) const {
                   crash_of_command(*this, command, status)};
   }
   for (const auto& model : host->models) model->before_output();
-  host->send(process_note::Ended{command, status, crash_of_command(*this, command, status)});
+  const Word bytes = commands_.at(command).first == server ? bytes_at_kill_ : 0;
+  host->send(process_note::Ended{command, status, crash_of_command(*this, command, status),
+                                 static_cast<std::int64_t>(bytes)});
 }
 
 void Program::end_process(ThreadId process, int status) {
@@ -484,6 +513,7 @@ void Program::end_process(ThreadId process, int status) {
     host->send(process_note::ChildCrashed{first.command, status, *stacks});
   }
   if (const unsigned user = user_of(process); user != 0) users_of_ended_[process] = user;
+  memory.note_change(*this, threads.at(process));
   const ThreadId parent = family.at(process).parent;
   clear_process(process);
   remove_thread(process);

@@ -13,6 +13,7 @@
 #include "sim/linux/debug/strace.h"
 #include "sim/linux/files/machine_locks.h"
 #include "sim/linux/machine/fixed_machine.h"
+#include "sim/linux/machine/memory_gauge.h"
 #include "sim/linux/protocol/lines.h"
 #include "sim/linux/supervisor/children.h"
 #include "sim/linux/supervisor/launch.h"
@@ -208,6 +209,8 @@ class Program {
   ThreadId process_named(ThreadId id) const {
     return id == Family::kInit && server != 0 ? server : id;
   }
+  // Or 0. There is none while a runtime prints its stacks.
+  Word memory_limit() const;
   // Its real user, also after its end.
   unsigned user_of(ThreadId process) const;
   Nanos cpu_time_of(ThreadId process) const;
@@ -231,6 +234,7 @@ class Program {
   std::map<int, SignalTimer> timers;
   std::map<ino_t, Socket> sockets;
   MachineLocks machine_locks;
+  mutable MemoryGauge memory;
   ClockPage clock_page;
   std::map<ThreadId, pid_t> real_pids;  // includes ended processes
   Nanos wall_offset = 0;                // wall clock minus monotonic clock
@@ -260,6 +264,7 @@ class Program {
   void end_command(CommandId command, int status) const;
   void run_until_all_wait();
   void run_thread(Thread& thread);
+  std::optional<int> run_within_memory(Thread& thread);
   void on_call(Thread& thread);
   void on_clone(Thread& thread, bool is_vfork);
   void on_exec(Thread& thread);
@@ -269,6 +274,7 @@ class Program {
   void clear_process(ThreadId process);
 
   std::uint64_t salt_ = 0;  // differs between nodes, and between the starts of a node
+  Word bytes_at_kill_ = 0;
   std::map<CommandId, Ids> commands_;
   std::map<ThreadId, unsigned> users_of_ended_;  // except for root
   std::map<ThreadId, int> death_signals_;        // that are due, by process

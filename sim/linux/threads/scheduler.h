@@ -141,6 +141,7 @@ class Scheduler {
   void draw_priorities(std::optional<std::uint64_t> seed);
   // A paused thread can be woken, but does not run.
   void set_paused(ThreadId id, bool is_paused);
+  bool is_paused(ThreadId id) const { return threads_.at(id).is_paused; }
   // Whether there was a wake of kFiles since the last call.
   bool take_change_of_files() { return std::exchange(have_files_changed_, false); }
 

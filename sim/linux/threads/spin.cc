@@ -167,6 +167,8 @@ std::optional<int> run_or_spin(Program& program, Thread& thread, int signal, std
       status = thread.run();
     thread.patience.reset();
     if (status >> 16 != PTRACE_EVENT_STOP) return status;
+    if (const Word limit = program.memory_limit())
+      program.memory.check_runaway(program, thread.process, limit);
     if (thread.call().number == -1) skip_delay_loop(thread);
     const auto known = program.spins.known_lengths.find(thread.registers().rip);
     steps = std::max(next_steps, known != program.spins.known_lengths.end() ? known->second : 0);

@@ -10,6 +10,8 @@ namespace plumbline::supervisor {
 namespace {
 
 constexpr Nanos kSecondsMax = 8'000'000'000;  // a time of centuries means no deadline
+constexpr Word kCoarseClocks = 1 << CLOCK_REALTIME_COARSE | 1 << CLOCK_MONOTONIC_COARSE;
+constexpr Nanos kCoarseStep = 1'000'000;  // they claim it, but read as the others do
 
 bool is_clock_in(Word clocks, int clock) {
   return clock >= 0 && clock < 64 && (clocks >> clock & 1) != 0;
@@ -115,7 +117,7 @@ bool handle_time_call(Program& program, Thread& thread, const Call& call) {
     case SYS_sched_yield: program.scheduler.count_empty_poll(); break;
     case SYS_clock_getres:
       read_clock(program, thread, call.int_arg(0));  // fails for an unknown clock
-      store_time(thread, args[1], 1);
+      store_time(thread, args[1], is_clock_in(kCoarseClocks, call.int_arg(0)) ? kCoarseStep : 1);
       break;
     case SYS_clock_gettime:
       store_time(thread, args[1], read_clock(program, thread, call.int_arg(0)));

@@ -67,6 +67,8 @@ class Cores(Debugged):
             core = self.core_of("./ticker", stopped)
             self.assert_ticker(core["gdb"], ticks)
             self.assertLess(os.stat(core["file"]).st_size, 2 << 20)
+            with open(core["file"], "rb") as file:
+                self.assertFalse(b"~" * 4096 in file.read(), "it has a page with MADV_DONTDUMP")
         self.assertEqual(stopped[HASH], self.stop("--until=1.25s")[HASH])
         self.assertIn("Py_RunMain", self.gdb(self.core_of("python3", stopped)["gdb"], "bt"))
         # A command lets the run go on, so it shows what the writing of the cores has changed.

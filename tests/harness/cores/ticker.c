@@ -19,7 +19,7 @@ void set_in_library(int value);
 
 int ticks;
 int zeroed = 5;
-char *ballast, *shared, *untouched;
+char *ballast, *shared, *untouched, *hidden;
 __thread long own;
 
 static void wait_in_read(int pipe_end) { (void)!read(pipe_end, &pipe_end, 1); }
@@ -46,6 +46,8 @@ int main(int argc, char** argv) {
   shared = strcpy(mmap(NULL, 1 << 20, rights, MAP_SHARED | MAP_ANONYMOUS, -1, 0), "to all");
   untouched = mmap(NULL, 1 << 30, rights, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   untouched[1 << 29] = 'u';
+  hidden = mmap(NULL, 4096, rights, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  madvise(memset(hidden, '~', 4096), 4096, MADV_DONTDUMP);
   zeroed = 0;
   own = 1;
   set_in_library(77);

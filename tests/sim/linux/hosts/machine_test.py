@@ -44,6 +44,17 @@ class Machine(Hosted):
                                      "id -u"), ["7", "8 9", "Uid:\t7\t7\t7\t7", "0"])
         self.assertIn("not permitted", self.on_hosts(f"1:{change} setpriv --reuid 0 true").stderr)
 
+    def test_signals_and_proc_know_the_users_of_processes(self):
+        other = "setpriv --reuid 7 --regid 8 --clear-groups"
+        take = ("import os, signal as s; s.pthread_sigmask(s.SIG_BLOCK, [10, 17]); "
+                "os.system('kill -10 %d' % os.getpid()); "
+                "print(*(s.sigwaitinfo([n]).si_uid for n in (10, 17)))")
+        self.assertEqual(
+            self.output(f"1:{other} sh -c \"kill -0 $$ 2>&1 | grep -o 'not permitted'\";"
+                        f"{other} stat -Lc '%u %g' /proc/self /proc/$$;"
+                        f'{other} /usr/bin/python3 -Sc "{take}"'),
+            ["not permitted", "7 8", "0 0", "7 7"])
+
     def test_su_works_without_the_passwords_of_the_machine(self):
         run = self.on_hosts("1:su nobody -s /bin/sh -c 'id -un'")
         self.assertEqual(run.stdout, "nobody\n", run.stderr)

@@ -4,7 +4,7 @@ import collections
 import json
 
 import support
-from harness.cores.inspected import PASSED, USAGE, VIOLATION
+from harness.cores.inspected import INDETERMINATE, PASSED, USAGE, VIOLATION
 from harness.services.services_test import FAILS, SET_UP, STAYS, WithProject, health, sh
 from support.images import entry, symlink
 
@@ -16,8 +16,9 @@ ALL = {"type": "volume", "source": "all", "target": "/all"}
 
 class Names(WithProject):
     def test_a_service_has_the_names_that_docker_gives_it(self):
-        line = ("for name in own-db-1 db.own_default db. DB outside; do wget -qO- $name/name; done\n"
-                "nslookup 10.1.0.9 | grep -o 'own-db.*'; grep -v db /etc/hosts; cat /etc/resolv.conf\n"
+        line = ("for name in own-db-1 db.own_default db. DB outside; do wget -qO- $name/name\n"
+                "done; nslookup 10.1.0.9 | grep -o 'own-db.*'\n"
+                "grep -v db /etc/hosts; cat /etc/resolv.conf\n"
                 f"! nslookup example.org >/dev/null; {FAILS}; {STAYS}")
         self.project(
             app={"command": sh("sleep 1; " + line), "dns": ["1.1.1.1"], "dns_search": ["corp"],
@@ -45,7 +46,8 @@ class Names(WithProject):
     def test_a_name_leads_to_the_replicas_that_run(self):
         count = "nslookup -type=a web | grep -c '^Name'"
         self.project(
-            app={"command": sh(f"{count}; sleep 5; {count}; wget -qO- own-web-3/name; {FAILS}; {STAYS}"),
+            app={"command": sh(f"{count}; sleep 5; {count}; wget -qO- own-web-3/name\n"
+                               f"{FAILS}; {STAYS}"),
                  "depends_on": {"web": {"condition": "service_started"}}},
             web={"command": sh(f"[ $(hostname) != web-2 ] || exec sleep 3; {SERVES}"),
                  "deploy": {"replicas": 3}})
@@ -58,6 +60,14 @@ class Names(WithProject):
         told = self.run_project()
         self.assertIn("cap_drop has no model, so one ran without that limit", told)
         self.assertRegex(told, "one leads the test, .*plumbline.spared")
+
+    def test_the_terminal_only_counts_the_commands_that_no_seed_has_run(self):
+        self.image("own", *(entry(f"opt/antithesis/test/v1/{name}/finally_it", b"#!/bin/sh\n",
+                                  mode=0o755) for name in ("t0", "t1", "t2")))
+        self.project(one={"image": "own", "command": sh(SET_UP + STAYS)})
+        told = self.run_project()
+        self.assertRegex(told, r"properties: 2 never reached, 1 held\n +held .*t1/finally_it.*\n"
+                               r"\.\.\. and 2 more")
 
     def test_wrong_values_are_named(self):
         for more, text in (({"mem_limit": "lots"}, 'mem_limit: "lots" is no size'),
@@ -85,7 +95,8 @@ class Faults(WithProject):
         for period, code in (("4s", VIOLATION), ("2s", PASSED)):
             ends = f"{SET_UP}end() {{ sleep 3; {FAILS}; }}; " + STOPS.replace("exit", "end")
             self.project(one={"command": sh(ends), "stop_grace_period": period})
-            told = self.run_project("--faults=terminate", "--fault-length=0.1", "--time=3", code=code)
+            told = self.run_project("--faults=terminate", "--fault-length=0.1", "--time=3",
+                                    code=code)
         self.assertIn("one did not end at its stop signal, and was killed", told)
         self.assertRegex(self.result()["sentence"], r"[1-9]\d* restart")
 
@@ -111,9 +122,11 @@ class Faults(WithProject):
                "volumes": [ALL, {"type": "volume", "target": "/data"}]}
         self.project(
             migrate={**two, "command": sh("sleep 1; " + notes)},
-            app={**two, "command": sh(f"{notes}; {STOPS}"), "scale": 2, "healthcheck": health("true"),
+            app={**two, "command": sh(f"{notes}; {STOPS}"), "scale": 2,
+                 "healthcheck": health("true"),
                  "depends_on": {"migrate": {"condition": "service_completed_successfully"}}},
-            tests={"command": sh(f"{SET_UP}exec tail -F /all/starts 2>/dev/null"), "volumes": [ALL]})
+            tests={"command": sh(f"{SET_UP}exec tail -F /all/starts 2>/dev/null"),
+                   "volumes": [ALL]})
         self.run_project("--faults=upgrade", "--time=3")
         orders = set()
         for seed in range(1, 7):
@@ -137,6 +150,11 @@ class Faults(WithProject):
             began = json.loads(self.file_of_seed(seed, "verdict.json"))["faults"]
             hits.update(node for one in began for node in one["nodes"])
         self.assertLess(max(hits.values()), 1.6 * min(hits.values()), hits)
+
+    def test_no_fault_waits_for_the_disk_of_a_service_without_files(self):
+        self.project(one={"command": sh(SET_UP + STAYS)})
+        self.run_project("--faults=disk-sync-error", "--time=2", code=INDETERMINATE)
+        self.assertLess(self.result()["virtual_ms"], 10_000)
 
 
 if __name__ == "__main__":

@@ -218,8 +218,8 @@ class Compose(WithProject):
 
     def test_each_key_without_a_model_is_refused_by_name(self):
         needs = {"depends_on": {"b": {"condition": "service_started"}}}
-        self.project(a={"sysctls": {"net.ipv4.tcp_retries2": 3}, "network_mode": "host", "ports": [],
-                        "new_key": 1, "deploy": {"restart_policy": {"condition": "often"}},
+        self.project(a={"sysctls": {"net.ipv4.tcp_retries2": 3}, "network_mode": "host",
+                        "ports": [], "new_key": 1, "deploy": {"restart_policy": {"condition": "x"}},
                         "command": "a string", "restart": "often"})
         told = self.run_project(code=USAGE)
         for key in ("sysctls", "network_mode", "new_key", "deploy", "command", "restart"):

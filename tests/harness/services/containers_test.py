@@ -10,7 +10,7 @@ from support.program import main
 
 KILLS = ("--faults=kill", "--time=4", "--fault-interval=1", "--fault-length=0.1")
 HOLDS_4_MIB = "dd if=/dev/urandom bs=4M count=1 | sleep 1000 &"
-KILLED = r"a was killed, because it had [123]\d.0 MiB of memory, and its limit is 16.0 MiB"
+KILLED = r"a was killed, because it had at least [123]\d.0 MiB of memory, and its limit is 16.0 MiB"
 
 
 class Services(WithImage):

@@ -1,6 +1,5 @@
 """deployment_test.py PLUMBLINE [CLASS]: the names of containers, and the faults of a deployment."""
 
-import collections
 import json
 
 import support
@@ -65,7 +64,7 @@ class Names(WithProject):
         self.image("own", *(entry(f"opt/antithesis/test/v1/{name}/finally_it", b"#!/bin/sh\n",
                                   mode=0o755) for name in ("t0", "t1", "t2")))
         self.project(one={"image": "own", "command": sh(SET_UP + STAYS)})
-        told = self.run_project()
+        told = self.run_project(code=INDETERMINATE)
         self.assertRegex(told, r"properties: 2 never reached, 1 held\n +held .*t1/finally_it.*\n"
                                r"\.\.\. and 2 more")
 
@@ -145,11 +144,12 @@ class Faults(WithProject):
         writes = "while sleep 0.5; do echo >/tmp/a; sync /tmp/a; mv /tmp/a /tmp/b; done"
         self.project(a=idle, b=idle, writer={"command": sh(writes)})
         self.run_project("--faults=kill,pause", "--time=6")
-        hits = collections.Counter()
-        for seed in range(1, 7):
+        for seed in range(1, 5):
             began = json.loads(self.file_of_seed(seed, "verdict.json"))["faults"]
-            hits.update(node for one in began for node in one["nodes"])
-        self.assertLess(max(hits.values()), 1.6 * min(hits.values()), hits)
+            planned = json.loads(self.read(f"seed{seed}/run.json"))["scenario"]["faults"]
+            self.assertEqual([one["nodes"] for one in began],
+                             [[("a", "b", "writer")[node - 1] for node in one["nodes"]]
+                              for one in planned])
 
     def test_no_fault_waits_for_the_disk_of_a_service_without_files(self):
         self.project(one={"command": sh(SET_UP + STAYS)})

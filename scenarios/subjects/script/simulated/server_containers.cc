@@ -92,8 +92,8 @@ void ServerCluster::note_out_of_memory(NodeId node, std::int64_t bytes) {
   failure.property = "out-of-memory";
   failure.detail.clear();
   failure.sentence = fmt::format(
-      "{} was killed, because it had {:.1f} MiB of memory, and its limit is {:.1f} MiB", name,
-      mib(bytes), mib(server_->hosts.layouts[node.value - 1].container->memory_bytes));
+      "{} was killed, because it had at least {:.1f} MiB of memory, and its limit is {:.1f} MiB",
+      name, mib(bytes), mib(server_->hosts.layouts[node.value - 1].container->memory_bytes));
   fail(std::move(failure));
 }
 

@@ -18,6 +18,7 @@
 #include <sstream>
 
 #include "nodes/base/assert.h"
+#include "sim/linux/debug/option_names.h"
 #include "sim/linux/supervisor/call_table.h"
 
 namespace plumbline::supervisor {
@@ -47,8 +48,6 @@ constexpr const char* kSignalNames =
     "SIGHUP SIGINT SIGQUIT SIGILL SIGTRAP SIGABRT SIGBUS SIGFPE SIGKILL SIGUSR1 SIGSEGV SIGUSR2 "
     "SIGPIPE SIGALRM SIGTERM SIGSTKFLT SIGCHLD SIGCONT SIGSTOP SIGTSTP SIGTTIN SIGTTOU SIGURG "
     "SIGXCPU SIGXFSZ SIGVTALRM SIGPROF SIGWINCH SIGIO SIGPWR SIGSYS";
-constexpr const char* kCommandNames =
-    "F_GETFD F_SETFD F_GETFL F_SETFL F_GETLK F_SETLK F_SETLKW F_SETOWN F_GETOWN";
 
 std::string name_in(const char* names, long number) {
   std::istringstream words(names);
@@ -203,7 +202,7 @@ std::string text_of_argument(const Tracee& thread, const Call& call, int index, 
     case Argument::kOpened:
     case Argument::kExecuted: return quote_bytes(thread.read_text(value), kShownPathBytesMax);
     case Argument::kOpenFlags: return text_of_open_flags(number);
-    case Argument::kCommand: return name_in(kCommandNames, number);
+    case Argument::kCommand: return name_of_fcntl(number);
     case Argument::kFutexOperation: return text_of_futex_operation(number);
     case Argument::kSignal: return name_of_signal(number);
     case Argument::kTime: {

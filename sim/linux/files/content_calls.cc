@@ -106,7 +106,7 @@ bool handle_status_flags(Mirror& mirror, Thread& thread, const Call& call) {
   if (!wants_direct && (!mirror.has_direct_files || (!is_get && call.int_arg(1) != F_SETFL)))
     return is_get;
   RealFile file = borrow_file(mirror.program, thread, call.int_arg(0));
-  if (!file.exists() || (!is_get && (call.args[2] & O_ASYNC) != 0)) return is_get;
+  if (!file.exists()) return is_get;
   if (is_get) {
     thread.answer(::fcntl(file.handle.get(), F_GETFL) | (has_tag(file, kDirect) ? O_DIRECT : 0));
   } else if (thread.complete(call.with(2, call.args[2] & ~Word{O_DIRECT})) == 0) {

@@ -1,11 +1,11 @@
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <algorithm>
 #include <cerrno>
 #include <cstddef>
 
+#include "sim/linux/debug/option_names.h"
 #include "sim/linux/files/machine_locks.h"
 #include "sim/linux/supervisor/calls.h"
 
@@ -52,12 +52,35 @@ void change_lock(Program& program, Thread& thread, const Call& call) {
   program.scheduler.wake({Event::kFiles});
 }
 
+// The kernel itself sends SIGIO to the owner, within the call that changes the file. Only one
+// thread runs at a time, so the seed decides that moment.
+void set_owner(Program& program, Thread& thread, const Call& call) {
+  const ThreadId id = call.int_arg(2);
+  if (id < 0 || (program.threads.contains(id) && program.threads.at(id).process != id))
+    throw refused("fcntl with F_SETOWN for a group or a thread", "name one process");
+  if (thread.attempt(call.with(2, id == 0 ? 0 : program.real_id(id))) == 0 && id != 0)
+    program.threads.at(id).owns_files = true;
+}
+
+// Older kernels still name an owner that has ended.
+void get_owner(const Program& program, Thread& thread, const Call& call) {
+  const auto living_id = [&](pid_t real) {
+    return program.threads.contains(program.id_of(real)) ? program.id_of(real) : 0;
+  };
+  const long result = thread.attempt(call);
+  if (result > 0) thread.answer(living_id(static_cast<pid_t>(result)));
+  if (result != 0 || call.int_arg(1) != F_GETOWN_EX) return;
+  const Word address = call.args[2] + offsetof(f_owner_ex, pid);
+  thread.store<pid_t>(address, living_id(thread.load<pid_t>(address)));
+}
+
 bool handle_fcntl(Program& program, Thread& thread, const Call& call) {
   switch (call.int_arg(1)) {
     case F_SETFL:
-      if (call.args[2] & O_ASYNC) throw refused("fcntl with O_ASYNC", "poll the descriptor");
-      break;
     case F_ADD_SEALS: break;
+    case F_SETOWN: set_owner(program, thread, call); break;
+    case F_GETOWN:
+    case F_GETOWN_EX: get_owner(program, thread, call); break;
     case F_SET_RW_HINT: thread.answer(0); break;  // RocksDB gives it, for the wear of a disk
     case F_SETPIPE_SZ: wake_after_call(program, thread); break;
     case F_GETLK:
@@ -77,14 +100,20 @@ bool handle_fcntl(Program& program, Thread& thread, const Call& call) {
   return true;
 }
 
-// The program has no terminal, so the kernel refuses the requests for one.
+// The program has no terminal, so the kernel refuses the requests for one. FIOASYNC has their type.
 void handle_ioctl(Program& program, Thread& thread, unsigned request) {
-  if (_IOC_TYPE(request) == 'T' && request != FIOASYNC) return;
+  if (_IOC_TYPE(request) == 'T') return;
   fail_and_log(program, thread, ENOTTY,
-               refused(fmt::format("ioctl with request {:#x}", request), "it fails"));
+               refused("ioctl with " + name_of_ioctl(request), "it fails"));
 }
 
 }  // namespace
+
+void wake_owners_of_files(Program& program) {
+  for (const auto& [id, thread] : program.threads) {
+    if (thread.owns_files && thread.is_pending(SIGIO)) program.interrupt_process(id);
+  }
+}
 
 bool handle_option_call(Program& program, Thread& thread, const Call& call) {
   switch (call.number) {

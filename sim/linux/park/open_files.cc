@@ -161,6 +161,7 @@ std::size_t FileReader::add_file(Descriptor copy, HostId host, const std::string
     if (checked(order, "compare descriptors") == 0) return same->second;
   }
   file.tags = std::max(::fcntl(copy.get(), F_GETSIG), 0);
+  file.owner = std::max(::fcntl(copy.get(), F_GETOWN), 0);
   file.locks = locks_in(info, /*of_process=*/false);
   read_file(copy, folder, info, file);
   indexes_.emplace(key_of(file.status), files_.size());
@@ -340,6 +341,10 @@ void FileMaker::install(Puppet& puppet, long supervisor, const ProcessPicture& p
 }
 
 void FileMaker::complete(Puppet& puppet, const ProcessPicture& process) const {
+  for (std::size_t i = 0; i < files_.size(); ++i) {
+    if (files_[i].owner == process.threads.front().tid)
+      checked(::fcntl(made_[i].get(), F_SETOWN, puppet.tid()), "set the owner of a file");
+  }
   for (const Slot& slot : process.slots) {
     const FilePicture& file = files_[slot.file];
     for (const Lock& lock : slot.locks)

@@ -62,6 +62,7 @@ struct FilePicture {
   struct stat status = {};
   int flags = 0;
   int tags = 0;           // see OpenTag
+  pid_t owner = 0;        // gets SIGIO
   short ready = 0;        // what poll() reports
   std::string path = {};  // of a socket: the folder in which its name begins
   // The position in a file, the size of a pipe, the count of an eventfd, or the mask of a signalfd.

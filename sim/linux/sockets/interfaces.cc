@@ -1,4 +1,3 @@
-#include <fmt/format.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <net/if_arp.h>
@@ -11,6 +10,7 @@
 #include <cstddef>
 #include <cstring>
 
+#include "sim/linux/debug/option_names.h"
 #include "sim/linux/sockets/socket_call.h"
 
 namespace plumbline::supervisor {
@@ -147,7 +147,7 @@ std::vector<std::string> answer_netlink(Program& program, const std::string& req
   const int type = asked.nlmsg_type;
   if ((asked.nlmsg_flags & NLM_F_DUMP) == 0 ||
       (type != RTM_GETLINK && type != RTM_GETADDR && type != RTM_GETROUTE)) {
-    warn_once(program, refused(fmt::format("netlink with request {}", type), "it fails").text);
+    warn_once(program, refused("netlink with " + name_of_netlink_request(type), "it fails").text);
     return {message(NLMSG_ERROR, 0, bytes_of(nlmsgerr{-EOPNOTSUPP, asked}))};
   }
   std::vector<std::string> parts;

@@ -1,4 +1,3 @@
-#include <fmt/format.h>
 #include <linux/netlink.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -11,6 +10,7 @@
 #include <optional>
 #include <utility>
 
+#include "sim/linux/debug/option_names.h"
 #include "sim/linux/sockets/socket_call.h"
 #include "sim/linux/supervisor/filter.h"
 #include "sim/linux/supervisor/linux_numbers.h"
@@ -162,8 +162,8 @@ bool handle_ip_option(const SocketCall& call) {
   if (sets ? set_option(call, name) : get_option(call, name)) {
     call.thread.answer(0);
   } else {
-    const std::string what = fmt::format("{} with option {} of level {}", name_of_call(call.number),
-                                         name.second, name.first);
+    const std::string what =
+        name_of_call(call.number) + " with " + name_of_socket_option(name.first, name.second);
     fail_and_log(call.program, call.thread, ENOPROTOOPT, refused(what, "it fails"));
   }
   return true;

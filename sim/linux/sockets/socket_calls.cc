@@ -1,6 +1,5 @@
 // Invariant: a bind or a connect that comes here never reaches the kernel.
 
-#include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -10,6 +9,7 @@
 #include <cstddef>
 
 #include "nodes/base/assert.h"
+#include "sim/linux/debug/option_names.h"
 #include "sim/linux/supervisor/calls.h"
 
 namespace plumbline::supervisor {
@@ -47,7 +47,9 @@ void set_socket_option(Program& program, Thread& thread, const Call& call) {
     case SO_PRIORITY:
     case SO_LINGER: return;
     case SO_PASSCRED: throw refused("setsockopt with SO_PASSCRED", "use SO_PEERCRED");
-    default: throw refused(fmt::format("setsockopt with option {}", option), "leave it unset");
+    default:
+      throw refused("setsockopt with " + name_of_socket_option(SOL_SOCKET, option),
+                    "leave it unset");
   }
 }
 
@@ -56,7 +58,7 @@ void create_socket(Program& program, Thread& thread, const Call& call) {
   if (const int family = call.int_arg(0);
       family != AF_UNIX && family != AF_INET && family != AF_INET6) {
     return fail_and_log(program, thread, EAFNOSUPPORT,
-                        refused(fmt::format("socket with family {}", family), kNetworkAdvice));
+                        refused("socket with " + name_of_family(family), kNetworkAdvice));
   }
   if (const auto created = static_cast<int>(thread.attempt(call)); created >= 0)
     socket_at(program, thread, created) = socket_of_type(call.int_arg(1));

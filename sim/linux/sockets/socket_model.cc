@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "sim/linux/debug/option_names.h"
 #include "sim/linux/sockets/socket_call.h"
 #include "sim/linux/sockets/unix_sockets.h"
 #include "sim/linux/supervisor/filter.h"
@@ -122,8 +123,8 @@ class SocketModel : public Model {
     const Word flags = call.args[1] & (SOCK_NONBLOCK | SOCK_CLOEXEC);
     const int type = family == AF_NETLINK ? SOCK_RAW : static_cast<int>(call.args[1] & ~flags);
     if (const int protocol = call.int_arg(2); !has_model(family, type, protocol)) {
-      const std::string what =
-          fmt::format("socket with family {}, type {} and protocol {}", family, type, protocol);
+      const std::string what = fmt::format("socket with {}, type {} and protocol {}",
+                                           name_of_family(family), type, protocol);
       fail_and_log(program_, thread, EPROTONOSUPPORT, refused(what, "it fails"));
     } else if (const long made = thread.attempt({SYS_socket, {AF_UNIX, SOCK_STREAM | flags}});
                made >= 0) {
@@ -138,7 +139,8 @@ class SocketModel : public Model {
   bool refuse_splice(Thread& thread, const Call& call) {
     if (!network_.find(thread, call.int_arg(0)) && !network_.find(thread, call.int_arg(2)))
       return false;
-    fail_and_log(program_, thread, EINVAL, refused("splice for a socket", "it fails"));
+    fail_and_log(program_, thread, EINVAL,
+                 refused("splice for a socket", "it fails, and so programs use read and write"));
     return true;
   }
 

@@ -53,14 +53,12 @@ constexpr Word kAllBits = ~Word{0};
 
 constexpr Condition kPlainCommand = {
     1, kIntBits,
-    kOneOf<F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETFL, F_GETOWN, F_GETPIPE_SZ,
-           F_GET_SEALS>,
-    "to duplicate, to read flags, seals, the owner or a pipe's size, and for `F_SETFD`"};
+    kOneOf<F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETFL, F_GETPIPE_SZ, F_GET_SEALS>,
+    "to duplicate, to read flags, seals or a pipe's size, and for `F_SETFD`"};
 // F_GETFL has to show O_DIRECT.
 constexpr Condition kPlainCommandOnHost = {
-    1, kIntBits,
-    kOneOf<F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETOWN, F_GETPIPE_SZ, F_GET_SEALS>,
-    "to duplicate, to read seals, the owner or a pipe's size, and for `F_GETFD` and `F_SETFD`"};
+    1, kIntBits, kOneOf<F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETPIPE_SZ, F_GET_SEALS>,
+    "to duplicate, to read seals or a pipe's size, and for `F_GETFD` and `F_SETFD`"};
 constexpr Condition kKeepsCache = {3, kAllBits, kOneOf<POSIX_FADV_DONTNEED>,
                                    "except for `POSIX_FADV_DONTNEED`", /*is_negated=*/true};
 constexpr Condition kPlainRequest = {

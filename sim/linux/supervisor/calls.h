@@ -36,6 +36,10 @@ std::optional<Nanos> load_deadline(const Program& program, const Thread& thread,
 // What is left of the duration that gave this deadline.
 Nanos time_left(const Program& program, Nanos deadline);
 bool is_wall_clock(int clock);
+// A clock of CPU time in the negative form, which names its thread or process. Others stay.
+int absolute_clock(const Program& program, const Thread& thread, int clock);
+// REQUIRES: that negative form. Returns 0 if the thread has ended.
+Nanos read_cpu_clock(const Program& program, int clock);
 // The clock's time minus the scheduler's. It also serves as a check: the thread's call fails for an
 // unknown clock, and is refused for a clock of CPU time.
 Nanos offset_of(const Program& program, const Thread& thread, int clock);
@@ -75,6 +79,8 @@ int borrow_descriptor(Program& program, const Thread& thread, int descriptor);
 
 // option_calls.cc: the options and locks of descriptors.
 bool handle_option_call(Program& program, Thread& thread, const Call& call);
+// After a change of files: ends the wait of each process to which the kernel has sent SIGIO.
+void wake_owners_of_files(Program& program);
 
 // socket_calls.cc: sockets, of which only pairs carry bytes.
 bool handle_socket_call(Program& program, Thread& thread, const Call& call);

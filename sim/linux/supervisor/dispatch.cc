@@ -17,6 +17,7 @@
 #include <cerrno>
 
 #include "nodes/base/assert.h"
+#include "sim/linux/debug/option_names.h"
 #include "sim/linux/supervisor/call_table.h"
 #include "sim/linux/supervisor/calls.h"
 #include "sim/linux/supervisor/host.h"
@@ -81,7 +82,7 @@ std::string name_with_option(const Call& call, const Condition* condition) {
   const std::string name = name_of_call(call.number);
   if (condition == nullptr) return name;
   return row_of(call.number).arguments[condition->index] == Argument::kCommand
-             ? fmt::format("{} with command {}", name, call.int_arg(condition->index))
+             ? fmt::format("{} with {}", name, name_of_fcntl(call.int_arg(condition->index)))
              : fmt::format("{} with {:#x}", name, call.args[condition->index]);
 }
 

@@ -212,7 +212,10 @@ std::optional<ThreadId> Program::next_thread() {
     scheduler.wake({Event::kInput});
     scheduler.wake({Event::kFiles});
   }
-  if (scheduler.take_change_of_files()) watches.wake_ready(scheduler);
+  if (scheduler.take_change_of_files()) {
+    wake_owners_of_files(*this);
+    watches.wake_ready(scheduler);
+  }
   wake_spinning_threads(*this);
   return scheduler.next();
 }
@@ -245,7 +248,8 @@ void Program::run_until_all_wait() {
 std::optional<Nanos> Program::next_deadline() const {
   std::optional<Nanos> first = scheduler.next_deadline();
   for (const auto& [id, timer] : timers) {
-    if (timer.deadline) first = std::min(first.value_or(INT64_MAX), *timer.deadline + kTimerSlack);
+    if (timer.deadline && timer.clock >= 0)
+      first = std::min(first.value_or(INT64_MAX), *timer.deadline + kTimerSlack);
   }
   return first;
 }

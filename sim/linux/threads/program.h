@@ -70,6 +70,7 @@ struct Thread : Tracee {
   bool is_in_vfork = false;
   bool waits_for_disk = false;  // no signal ends that wait, and on_wake may begin the next one
   bool has_exited = false;
+  bool owns_files = false;               // F_SETOWN has named it
   int signal = 0;                        // delivered when the thread runs again
   std::function<void(WokenBy)> on_wake;  // completes the call in which the thread waits
   // What a blocked call needs when the thread repeats it.
@@ -114,7 +115,7 @@ struct SignalTimer {
   std::optional<Nanos> deadline;
   Nanos interval = 0;
   Kind kind = kPosix;
-  int clock = 0;
+  int clock = 0;  // if it is negative, `deadline` is a CPU time; see absolute_clock()
   bool follows_wall_clock = false;
   Word expirations = 0;  // that the program has not yet seen
   // Of kPosix.

@@ -46,7 +46,8 @@ struct Scope {
 bool expects_signal(const Program& program, Scope scope) {
   return std::ranges::any_of(program.timers, [&](const auto& entry) {
     const SignalTimer& timer = entry.second;
-    return timer.deadline && timer.kind != SignalTimer::kDescriptor && scope.has(timer.process);
+    return timer.deadline && timer.clock >= 0 && timer.kind != SignalTimer::kDescriptor &&
+           scope.has(timer.process);
   });
 }
 

@@ -12,6 +12,7 @@ namespace {
 constexpr Nanos kSecondsMax = 8'000'000'000;  // a time of centuries means no deadline
 constexpr Word kCoarseClocks = 1 << CLOCK_REALTIME_COARSE | 1 << CLOCK_MONOTONIC_COARSE;
 constexpr Nanos kCoarseStep = 1'000'000;  // they claim it, but read as the others do
+constexpr int kOfThread = 4;              // in a negative clock
 
 bool is_clock_in(Word clocks, int clock) {
   return clock >= 0 && clock < 64 && (clocks >> clock & 1) != 0;
@@ -25,12 +26,7 @@ Nanos read_clock(Program& program, const Thread& thread, int clock) {
   const Nanos now = program.scheduler.read_clock();
   if (is_clock_in(kWallClocks | kSteadyClocks, clock)) program.clock_page.note_read(clock);
   if (!is_cpu_clock(clock)) return now + offset_of(program, thread, clock);
-  // A negative clock has the complement of an id, and three more bits. The id 0 is the caller.
-  const ThreadId id = clock < -8 ? ~(clock >> 3) : thread.id;
-  fail_unless(program.threads.contains(id), EINVAL);
-  const bool is_of_thread = clock < 0 ? (clock & 4) != 0 : clock == CLOCK_THREAD_CPUTIME_ID;
-  return is_of_thread ? program.scheduler.cpu_time(id)
-                      : program.cpu_time_of(program.threads.at(id).process);
+  return read_cpu_clock(program, absolute_clock(program, thread, clock));
 }
 
 // Go's runtime polls with sleeps of 20 µs, each of which costs a step. Such sleeps end later
@@ -95,10 +91,25 @@ Nanos time_left(const Program& program, Nanos deadline) {
 
 bool is_wall_clock(int clock) { return is_clock_in(kWallClocks, clock); }
 
+// A negative clock has the complement of an id, and three more bits. The id 0 is the caller.
+int absolute_clock(const Program& program, const Thread& thread, int clock) {
+  if (!is_cpu_clock(clock)) return clock;
+  const ThreadId id = clock < -8 ? ~(clock >> 3) : thread.id;
+  fail_unless(program.threads.contains(id), EINVAL);
+  const bool is_of_thread = clock < 0 ? (clock & kOfThread) != 0 : clock == CLOCK_THREAD_CPUTIME_ID;
+  return is_of_thread ? ~id << 3 | kOfThread : ~program.threads.at(id).process << 3;
+}
+
+Nanos read_cpu_clock(const Program& program, int clock) {
+  const ThreadId id = ~(clock >> 3);
+  if (!program.threads.contains(id)) return 0;
+  return (clock & kOfThread) != 0 ? program.scheduler.cpu_time(id) : program.cpu_time_of(id);
+}
+
 Nanos offset_of(const Program& program, const Thread& thread, int clock) {
   if (is_cpu_clock(clock)) {
     throw refused(name_of_call(thread.call().number) + " with a clock of CPU time",
-                  "use CLOCK_MONOTONIC, or turn off the profiler");
+                  "use CLOCK_MONOTONIC");
   }
   fail_unless(is_clock_in(kWallClocks | kSteadyClocks, clock), EINVAL);
   return is_wall_clock(clock) ? program.wall_offset : kUptimeAtStart;

@@ -25,10 +25,15 @@ int add_timer(Program& program, const SignalTimer& timer) {
 
 SignalTimer& alarm_of(Program& program, const Thread& thread, int which) {
   fail_unless(which >= ITIMER_REAL && which <= ITIMER_PROF, EINVAL);
-  const int clock = which == ITIMER_REAL ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID;
-  offset_of(program, thread, clock);
-  const SignalTimer unset{thread.process, SIGALRM, {}, 0, SignalTimer::kAlarm, clock};
-  return program.timers.try_emplace(-thread.process, unset).first->second;
+  constexpr int kSignals[] = {SIGALRM, SIGVTALRM, SIGPROF};
+  const int clock = absolute_clock(
+      program, thread, which == ITIMER_REAL ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID);
+  const SignalTimer unset{thread.process, kSignals[which], {}, 0, SignalTimer::kAlarm, clock};
+  return program.timers.try_emplace(-3 * thread.process - which, unset).first->second;
+}
+
+Nanos now_of(const Program& program, const SignalTimer& timer) {
+  return timer.clock < 0 ? read_cpu_clock(program, timer.clock) : program.scheduler.now();
 }
 
 SignalTimer& posix_timer(Program& program, const Thread& thread, int id) {
@@ -49,7 +54,7 @@ Nanos unit_of(const SignalTimer& timer) { return timer.kind == SignalTimer::kAla
 
 // Only a timer that is off reports 0.
 Nanos remainder_of(const Program& program, const SignalTimer& timer) {
-  return timer.deadline ? std::max(*timer.deadline - program.scheduler.now(), unit_of(timer)) : 0;
+  return timer.deadline ? std::max(*timer.deadline - now_of(program, timer), unit_of(timer)) : 0;
 }
 
 void get_timer(const Program& program, const Thread& thread, const SignalTimer& timer, Word into) {
@@ -65,8 +70,8 @@ void set_timer(const Program& program, const Thread& thread, SignalTimer& timer,
   get_timer(program, thread, timer, previous);
   timer.interval = interval;
   timer.follows_wall_clock = is_absolute && is_wall_clock(timer.clock);
-  timer.deadline =
-      time + (is_absolute ? -offset_of(program, thread, timer.clock) : program.scheduler.now());
+  const Nanos offset = timer.clock < 0 ? 0 : offset_of(program, thread, timer.clock);
+  timer.deadline = time + (is_absolute ? -offset : now_of(program, timer));
   if (time == 0) timer.deadline.reset();
 }
 
@@ -80,8 +85,10 @@ long set_alarm(Program& program, const Thread& thread, unsigned seconds) {
 }
 
 void create_posix_timer(Program& program, const Thread& thread, const Call& call) {
-  SignalTimer timer{.process = thread.process, .signal = SIGALRM, .clock = call.int_arg(0)};
-  offset_of(program, thread, timer.clock);
+  SignalTimer timer{.process = thread.process,
+                    .signal = SIGALRM,
+                    .clock = absolute_clock(program, thread, call.int_arg(0))};
+  if (timer.clock >= 0) offset_of(program, thread, timer.clock);
   if (call.args[1] != 0) {
     const auto event = thread.load<sigevent>(call.args[1]);
     timer.signal = event.sigev_notify == SIGEV_NONE ? 0 : event.sigev_signo;
@@ -176,16 +183,17 @@ SignalTimer* find_timerfd(Program& program, const OpenFile& file) {
 }
 
 void fire_timers(Program& program) {
-  const Nanos now = program.scheduler.now();
   for (auto& [id, timer] : program.timers) {
-    if (!timer.deadline || *timer.deadline + kTimerSlack > now) continue;
+    if (!timer.deadline) continue;
+    const Nanos now = now_of(program, timer);
+    if (*timer.deadline + kTimerSlack > now) continue;
     const Nanos expirations =
         1 + (timer.interval > 0 ? (now - *timer.deadline) / timer.interval : 0);
     *timer.deadline += expirations * timer.interval;
     if (timer.interval == 0) timer.deadline.reset();
     switch (timer.kind) {
       case SignalTimer::kPosix: send_timer_signal(program, id, timer, expirations); break;
-      case SignalTimer::kAlarm: signal_process(program, timer.process, SIGALRM); break;
+      case SignalTimer::kAlarm: signal_process(program, timer.process, timer.signal); break;
       case SignalTimer::kDescriptor: expire_timerfd(timer, expirations); break;
     }
     program.scheduler.wake({Event::kFiles});

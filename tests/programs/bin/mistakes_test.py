@@ -96,8 +96,8 @@ class Seeds(OneNode):
         self.assertIn("messages that multiply", self.run_node("--lockstep"))
 
     def test_a_call_without_a_model_is_wrong_usage(self):
-        self.write("import signal; signal.setitimer(signal.ITIMER_PROF, 5)")
-        self.assertRegex(self.run_node(code=2), "n0 cannot run: .*setitimer")
+        self.write("import fcntl; fcntl.fcntl(0, fcntl.F_SETSIG, 9)")
+        self.assertRegex(self.run_node(code=2), "n0 cannot run: .*fcntl with F_SETSIG")
 
     def test_a_crash_shows_and_is_grouped_by_its_output(self):
         self.write("raise ValueError(f'<img>\\x1b[2J {os.urandom(1)[0]}')")

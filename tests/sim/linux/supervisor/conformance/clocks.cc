@@ -6,6 +6,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 #include <cstdint>
+#include <utility>
 
 #include "tests/sim/linux/supervisor/conformance/case.h"
 
@@ -196,7 +197,43 @@ CASE(closed_timerfds_leave_nothing) {
   SHOW(ends[0]);
 }
 
-REFUSED(timer_of_cpu_time, "setitimer with a clock of CPU time") {
-  const itimerval times{{}, {100, 0}};
-  SHOW(setitimer(ITIMER_PROF, &times, nullptr));
+// PHP limits each request with such a timer.
+CASE(alarm_of_cpu_time) {
+  for (const auto [which, signal] :
+       {std::pair{ITIMER_PROF, SIGPROF}, {ITIMER_VIRTUAL, SIGVTALRM}}) {
+    handled = 0;
+    handle(signal);
+    itimerval times{{}, {0, 40'000}};
+    alarm(1000);
+    SHOW(setitimer(which, &times, nullptr));
+    SHOW(usleep(100'000));
+    SHOW(getitimer(which, &times) == 0 && times.it_value.tv_usec > 0);
+    SHOW(handled);
+    while (handled == 0) now();
+    SHOW(last_signal.si_signo);
+    SHOW(last_signal.si_code);
+    SHOW(alarm(0) > 0);
+  }
+}
+
+// The watchdog of HAProxy has one for each thread.
+CASE(timer_of_cpu_time) {
+  handle(SIGALRM);
+  timer_t timer{};
+  SHOW(timer_create(CLOCK_THREAD_CPUTIME_ID, nullptr, &timer));
+  const long start = now(CLOCK_THREAD_CPUTIME_ID);
+  const itimerspec times{{}, {0, 30 * kMs}};
+  SHOW(timer_settime(timer, 0, &times, nullptr));
+  join(in_thread([] {
+    while (now(CLOCK_THREAD_CPUTIME_ID) < 60 * kMs) continue;
+  }));
+  SHOW(handled);
+  while (handled == 0) now();
+  SHOW(now(CLOCK_THREAD_CPUTIME_ID) - start >= 30 * kMs);
+  SHOW(last_signal.si_code);
+}
+
+REFUSED(sleep_for_cpu_time, "clock_nanosleep with a clock of CPU time") {
+  const timespec past{};
+  SHOW(clock_nanosleep(CLOCK_PROCESS_CPUTIME_ID, TIMER_ABSTIME, &past, nullptr));
 }

@@ -448,7 +448,29 @@ HOST_REFUSED(tcp_urgent_byte, "send with MSG_OOB") {
   SHOW(send(client, "a", 1, MSG_OOB));
 }
 
-HOST_REFUSED(tcp_low_water_mark, "setsockopt with option 18") {
+HOST_CASE(tcp_signal_for_input) {
+  const sigset_t input = block(SIGIO);
+  const auto signal_for = [](int socket) {
+    fcntl(socket, F_SETOWN, getpid());
+    fcntl(socket, F_SETFL, O_ASYNC);
+  };
+  const int listener = bound_socket(SOCK_STREAM), client = socket(AF_INET, SOCK_STREAM, 0);
+  listen(listener, 1);
+  signal_for(listener);
+  dial(client, name_of(listener));
+  SHOW(sigwaitinfo(&input, nullptr));
+  const int server = accept(listener, nullptr, nullptr);
+  signal_for(server);
+  SHOW(sigtimedwait(&input, nullptr, &kShort));
+  write(client, "a", 1);
+  SHOW(sigwaitinfo(&input, nullptr));
+  SHOW(read(server, bytes, 9));
+  SHOW(sigtimedwait(&input, nullptr, &kShort));
+  close(client);
+  SHOW(sigwaitinfo(&input, nullptr));
+}
+
+HOST_REFUSED(tcp_low_water_mark, "setsockopt with SO_RCVLOWAT") {
   SHOW(set_option(tcp(), SOL_SOCKET, SO_RCVLOWAT, 5));
 }
 

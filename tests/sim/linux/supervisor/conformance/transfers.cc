@@ -242,9 +242,50 @@ REFUSED(any_port_for_datagrams, "bind") {
   SHOW(bind(socket(AF_INET, SOCK_DGRAM, 0), reinterpret_cast<const sockaddr*>(&any), sizeof any));
 }
 
-REFUSED(signal_for_input, "fcntl with O_ASYNC") {
+// As the master of nginx prepares the channel to a worker.
+CASE(signal_for_input) {
+  make_pair();
+  handle(SIGIO);
+  block(SIGIO);
+  int on = 1;
+  SHOW(ioctl(ends[0], FIOASYNC, &on));
+  SHOW(fcntl(ends[0], F_GETFL) & O_ASYNC);
+  SHOW(fcntl(ends[0], F_GETOWN));
+  SHOW(fcntl(ends[0], F_SETOWN, getpid()));
+  nap();
+  SHOW(fcntl(ends[0], F_GETOWN) == getpid());
+  const pid_t child = in_child([] {
+    for (int i = 0; i < 20; ++i) nap();
+    write(ends[1], "a", 1);
+    read(ends[1], bytes, 1);
+  });
+  close(ends[1]);
+  sigset_t none;
+  sigemptyset(&none);
+  SHOW(sigsuspend(&none));
+  SHOW(last_signal.si_code);
+  SHOW(read(ends[0], bytes, 9));
+  write(ends[0], "b", 1);
+  SHOW(sigsuspend(&none));  // for the end of the stream
+  SHOW(status_of(child));
+  SHOW(handled);
+}
+
+CASE(signal_for_input_ends_another_process) {
   pipe(ends);
+  const pid_t child = in_child([] { stay(); });
   SHOW(fcntl(ends[0], F_SETFL, O_ASYNC));
+  SHOW(fcntl(ends[0], F_SETOWN, child));
+  nap();
+  write(ends[1], "a", 1);
+  SHOW(status_of(child));
+  SHOW(fcntl(ends[0], F_SETOWN, child));
+  SHOW(fcntl(ends[0], F_SETOWN, 0));
+}
+
+REFUSED(signal_for_input_to_a_group, "fcntl with F_SETOWN for a group") {
+  pipe(ends);
+  SHOW(fcntl(ends[0], F_SETOWN, -getpgrp()));
 }
 
 REFUSED(splice_between_pipes, "splice") {

@@ -15,6 +15,7 @@
 #include "scenarios/run/disk_files.h"
 #include "scenarios/run/fault_text.h"
 #include "scenarios/run/identity.h"
+#include "scenarios/run/likely_cause.h"
 #include "scenarios/run/run_inputs.h"
 #include "scenarios/run/stuck.h"
 #include "scenarios/spec/scenario_file.h"
@@ -32,8 +33,10 @@ std::string signature_of(const RunResult& result) {
   const std::string verdict = std::string(name_of(result.verdict)) + "/";
   if (is_like_assertion(result.property))
     return verdict + result.property + " " + without_detail(result.cause);
-  if (result.verdict != RunVerdict::kLiveness) return verdict + result.property;
-  return verdict + (result.stuck.empty() ? without_particulars(result.sentence) : result.stuck);
+  const std::string cause = likely_cause_in(result.sentence);
+  if (result.verdict != RunVerdict::kLiveness) return verdict + result.property + cause;
+  return verdict +
+         (result.stuck.empty() ? without_particulars(result.sentence) : result.stuck + cause);
 }
 
 // Tells the futures of one seed apart.
@@ -233,7 +236,7 @@ std::string linked_program_id() {
   ::dl_iterate_phdr(
       [](dl_phdr_info* program, std::size_t, void* out) {
         for (int i = 0; i < program->dlpi_phnum; ++i) {
-          const ElfW(Phdr)& header = program->dlpi_phdr[i];
+          const ElfW(Phdr) & header = program->dlpi_phdr[i];
           if (header.p_type != PT_NOTE) continue;
           const char* at = reinterpret_cast<const char*>(program->dlpi_addr + header.p_vaddr);
           const char* const end = at + header.p_memsz;

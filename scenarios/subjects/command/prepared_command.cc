@@ -60,7 +60,7 @@ Error PreparedCommand::refuse(Errand errand, const std::string& what, const Outc
   text += programs::paragraph_of(outcome.stacks);
   const std::string output = programs::last_lines_of(outcome.log);
   if (!output.empty()) text += "\nits last output:\n" + output.substr(0, output.size() - 1);
-  return {Errc::kInvalid, text + outcome.remarks.lines()};
+  return {Errc::kInvalid, outcome.remarks.explain(text)};
 }
 
 PreparedCommand::PreparedCommand(const scenarios::Scenario& scenario)

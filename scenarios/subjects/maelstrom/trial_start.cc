@@ -28,7 +28,7 @@ Error trial_error(const Stopped& stopped, const std::string& log, const Remarks&
   std::string text = failure.sentence + paragraph_of(failure.stacks);
   const std::string output = last_lines_of(log);
   if (!output.empty()) text += "\nits last output:\n" + output.substr(0, output.size() - 1);
-  return {Errc::kInvalid, text + remarks.lines()};
+  return {Errc::kInvalid, remarks.explain(text)};
 }
 
 Status await_first_message(Child& child, const scenarios::Scenario& scenario,

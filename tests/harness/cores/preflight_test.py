@@ -3,6 +3,7 @@ the refused calls."""
 
 import json
 import os
+import re
 import shutil
 
 import support
@@ -94,6 +95,27 @@ class Refusals(Case):
         self.assertNotIn(REFUSED, self.sim(*ALONE, "--faults=none", "--out=passed"))
         self.variables["BUG"] = "forgets"
         self.assert_named(self.sim(*ALONE, "--faults=kill", code=VIOLATION), "n1")
+
+    def test_the_headline_names_a_refusal_that_programs_do_not_expect(self):
+        refused = ("python3 -Sc 'import ctypes, socket; one = socket.socket(); "
+                   f"ctypes.CDLL(None).setsockopt(one.fileno(), 1, 18, bytes(4), 4); {CALL}'")
+        cause = "; likely cause: n1 called setsockopt with SO_RCVLOWAT, which is not simulated"
+        for when, then, headline, code in (
+                (0, "exit 3", "plumbline: n1 has ended", USAGE),
+                (1, "exit 3", "CRASH  exit", VIOLATION),
+                (1, "exec sleep 1000", "LIVENESS  a node is not ready", VIOLATION)):
+            identities = set()
+            for calls in refused, refused.replace("1, 18", "1, 2"):
+                shutil.rmtree(self.folder / "out", ignore_errors=True)
+                self.write("server.sh", f"""RECOVER_WITHIN=2\nready() {{ [ -e /run/up ]; }}
+                    start() {{ if [ $NODE_RESTARTS -lt {when} ]; then : >/run/up; exec sleep 1000
+                               else rm -f /run/up; {calls}; echo failed; {then}; fi; }}""")
+                told = self.sim("--server=server.sh", "--nodes=1", "--time=2", "--faults=kill",
+                                code=code)
+                self.assertRegex(told, f"(?m)^{headline}.*{cause if calls == refused else ''}")
+                self.assertEqual("likely cause" in told, calls == refused)
+                identities.update(re.findall("identity: .*", told))
+            self.assertEqual(len(identities), when)
 
     def test_a_wrong_answer_of_a_node_names_them(self):
         self.node(start=f"{CALL}; {NOISE}", on_echo="body['echo'] = 0")

@@ -1,8 +1,10 @@
 #include "scenarios/subjects/common/failures/remarks.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "reports/text.h"
+#include "scenarios/run/likely_cause.h"
 #include "sim/linux/protocol/lines.h"
 
 namespace plumbline::programs {
@@ -12,6 +14,12 @@ constexpr const char* kRemarksFile = "refused.txt";
 constexpr std::size_t kKeptRemarksMax = 1'000;
 constexpr std::size_t kShownRemarksMax = 20;
 constexpr std::size_t kRemarkLettersMax = 1'000;
+
+std::string list_of(const std::set<std::string>& nodes) {
+  std::string text;
+  for (const std::string& node : nodes) text += (text.empty() ? "" : ", ") + node;
+  return text;
+}
 
 }  // namespace
 
@@ -39,6 +47,21 @@ std::string Remarks::take_from(const std::string& node, std::string_view log) {
   return own;
 }
 
+// The advice for a refusal says more than "it fails" if programs are used to doing without the
+// call. Of the other refusals, the latest one is the nearest to the failure.
+std::string Remarks::with_likely_cause(const std::string& text, const std::string& node) const {
+  const std::string form = supervisor::refused("*", "it fails").text;
+  const std::string before = form.substr(0, form.find('*')), after = form.substr(before.size() + 1);
+  for (const auto& [said, nodes] : remarks_ | std::views::reverse) {
+    if (!said.starts_with(before) || !said.ends_with(after)) continue;
+    if (!node.empty() && !nodes.contains(node)) continue;
+    const std::string call = said.substr(before.size(), said.find(';') - before.size());
+    return scenarios::with_likely_cause(text,
+                                        (node.empty() ? list_of(nodes) : node) + " called " + call);
+  }
+  return text;
+}
+
 std::vector<std::string> Remarks::sentences(std::size_t count_max) const {
   std::vector<std::string> all;
   for (const Remark& remark : remarks_) {
@@ -47,22 +70,23 @@ std::vector<std::string> Remarks::sentences(std::size_t count_max) const {
                     " on refused calls in its file " + kRemarksFile);
       break;
     }
-    std::string nodes;
-    for (const std::string& node : remark.nodes) nodes += (nodes.empty() ? "" : ", ") + node;
-    all.push_back(nodes + ": " + remark.text);
+    all.push_back(list_of(remark.nodes) + ": " + remark.text);
   }
   return all;
 }
 
 void Remarks::add_to(scenarios::RunResult& result) const {
   if (result.verdict == scenarios::RunVerdict::kPass) return;
+  if (result.verdict == scenarios::RunVerdict::kCrash ||
+      result.verdict == scenarios::RunVerdict::kLiveness)
+    result.sentence = with_likely_cause(result.sentence, result.failed_node);
   for (const std::string& one : sentences(kShownRemarksMax)) result.cautions.push_back(one);
 }
 
-std::string Remarks::lines() const {
-  std::string text;
-  for (const std::string& one : sentences(kShownRemarksMax)) text += "\nnote: " + one;
-  return text;
+std::string Remarks::explain(const std::string& text, const std::string& node) const {
+  std::string all = with_likely_cause(text, node);
+  for (const std::string& one : sentences(kShownRemarksMax)) all += "\nnote: " + one;
+  return all;
 }
 
 void Remarks::add_file(std::map<std::string, std::string>& files) const {

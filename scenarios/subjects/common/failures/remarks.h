@@ -18,10 +18,12 @@ class Remarks {
   // Adds the supervisor's lines in the stderr of a Maelstrom node, and returns the node's own.
   std::string take_from(const std::string& node, std::string_view log);
 
-  // Adds them to the cautions of a run that has not passed.
+  // Adds them to the cautions of a run that has not passed. The sentence of a crash or of a
+  // failure of liveness also gets its likely cause.
   void add_to(scenarios::RunResult& result) const;
-  // For the end of an error: each on a line of its own, with a line end before it.
-  std::string lines() const;
+  // The text of a failed start, with its likely cause, and each remark on a line of its own.
+  // `node` is the one that has failed, if that is known.
+  std::string explain(const std::string& text, const std::string& node = "") const;
   // Adds the file of the run that has all of them, if there are any.
   void add_file(std::map<std::string, std::string>& files) const;
 
@@ -31,6 +33,7 @@ class Remarks {
     std::set<std::string> nodes;
   };
 
+  std::string with_likely_cause(const std::string& text, const std::string& node) const;
   std::vector<std::string> sentences(std::size_t count_max) const;
 
   std::vector<Remark> remarks_;  // in the order of their first times

@@ -69,7 +69,7 @@ Status ServerCluster::run_preflight() {
     failed->stacks = take_stacks({});
   const std::string text = failed ? harness::explain_early_failure(*failed, kLogFolder)
                                   : "the start of the servers was cut short";
-  return Error{Errc::kInvalid, text + remarks_.lines() + tally_.lines()};
+  return Error{Errc::kInvalid, remarks_.explain(text, failed ? failed->node : "") + tally_.lines()};
 }
 
 void ServerCluster::begin_run() {

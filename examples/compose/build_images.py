@@ -79,7 +79,8 @@ def installed_packages() -> dict[str, tuple[str, list[list[str]]]]:
     return packages
 
 
-def with_dependencies(names: list[str]) -> dict[str, str]:
+def with_dependencies(names: list[str],
+                      left_out: re.Pattern[str] = PACKAGES_LEFT_OUT) -> dict[str, str]:
     """Returns the version of each package."""
     installed = installed_packages()
     if missing := [name for name in names if name not in installed]:
@@ -89,7 +90,7 @@ def with_dependencies(names: list[str]) -> dict[str, str]:
     while needs:
         needs.sort(key=len)  # a plain dependency may settle a choice
         choices = needs.pop(0)
-        if any(name in chosen or PACKAGES_LEFT_OUT.fullmatch(name) for name in choices):
+        if any(name in chosen or left_out.fullmatch(name) for name in choices):
             continue
         for name in [name for name in choices if name in installed][:1]:
             chosen[name] = installed[name][0]

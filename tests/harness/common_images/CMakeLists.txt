@@ -1,0 +1,1 @@
+plumbline_script(common_images $<TARGET_FILE:plumbline> CASES Short Long)

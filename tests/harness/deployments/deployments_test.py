@@ -17,7 +17,8 @@ INTENDED = {
     "retry-without-key": "no order is stored twice",
     "lease-without-fencing": "no two invoices have the same number",
     "work-lost-at-stop": "no accepted order is lost",
-    "cached-address": "the API answers after the faults",
+    # Each request then waits for the old address, and the health check may wait behind them.
+    "cached-address": "the API answers after the faults|api is not ready",
     "stale-pid-file": "another instance is running",
     "forgotten-volume": "no accepted order is lost",
     "never-reconnects": "the API answers after the faults",
@@ -102,7 +103,7 @@ class Long(Case):
                 # An API that refuses to start gives its reason only in its log.
                 logs = self.folder.glob("out/runs/*/nodes/api.log")
                 ends = [line for log in logs for line in log.read_text("utf-8").splitlines()[-1:]]
-                self.assertIn(INTENDED[name], "\n".join([sentence, *ends]))
+                self.assertRegex("\n".join([sentence, *ends]), INTENDED[name])
                 missed.remove(name)
         self.assertLessEqual(len(missed), len(CHOSEN) // 10, missed)
 

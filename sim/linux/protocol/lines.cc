@@ -124,10 +124,6 @@ Stopped killed_from_outside(int signal) {
                                 signal)};
 }
 
-Stopped refused(const std::string& what, const std::string& advice) {
-  return {"refused", "the program called " + what + ", which is not simulated; " + advice};
-}
-
 Step parse_step(std::string_view line) {
   Step step;
   std::string members;

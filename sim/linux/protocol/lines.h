@@ -59,7 +59,9 @@ struct Stopped {
 
 Stopped cannot_trace(const std::string& reason);
 Stopped killed_from_outside(int signal);
-Stopped refused(const std::string& what, const std::string& advice);
+inline Stopped refused(const std::string& what, const std::string& advice) {
+  return {"refused", "the program called " + what + ", which is not simulated; " + advice};
+}
 
 // The message keeps the bytes of its members, so that no number is rounded and no key moves.
 // REQUIRES: `line` is a JSON object.

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t kPropertiesInTerminal = 30;
 constexpr std::size_t kPropertiesInMarkdown = 200;
+constexpr int kIdleInTerminalMax = 3;
 constexpr std::size_t kPropertyLettersMax = 200;
 
 const char* name_of_status(Property::Status status) {
@@ -72,9 +73,10 @@ std::string Properties::text(std::uint64_t seeds) const {
   if (all_.empty()) return {};
   std::vector<Property> shown = sorted();
   // A few seeds reach few test commands of many, and the headline counts the others.
-  std::erase_if(shown, [](const Property& one) {
+  const auto is_idle = [](const Property& one) {
     return !one.must_hit && one.status() == Property::Status::kNeverReached;
-  });
+  };
+  if (std::ranges::count_if(shown, is_idle) > kIdleInTerminalMax) std::erase_if(shown, is_idle);
   shown.resize(std::min(shown.size(), kPropertiesInTerminal));
   std::size_t width = 0, kind_width = 0;
   for (const Property& one : shown) {

@@ -39,6 +39,8 @@ void add_verdicts(std::vector<checker::GlossaryEntry>& words) {
             "whole seed."),
        word("hang", "exit", "a node of --bin computes without an end, or has exited",
             "The page of the run has the node's stacks and its last output."),
+       word("out-of-memory", "", "a container was killed, because it exceeded its mem_limit",
+            "Look for a leak in that service, or raise the limit."),
        word("node", "", "a member of the cluster; as the cause of a crash, the program under test",
             "The page of the run has the node's stacks and its last output."),
        word("availability", "no-success", "too few operations of a node of --bin succeeded",

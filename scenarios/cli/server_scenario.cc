@@ -58,12 +58,13 @@ Status read_seconds_range(const char* option, std::string_view text, scenarios::
 
 std::int64_t whole_ms(Duration time) { return time.ns / milliseconds(1).ns; }
 
-// Starting a command costs far more than an operation of a client, so a run has a budget. Faults
-// wait for recoveries and grace periods, and so outlast --time.
-void add_commands(const ServerRun& run, Scenario& scenario) {
+// Starting a command costs far more than an operation of a client, so a run has a budget. The
+// faults of containers also wait for grace periods, and have more kinds.
+void add_commands(const ServerRun& run, bool has_containers, Scenario& scenario) {
   const std::int64_t clients = run.clients.value_or(8);
   const std::int64_t rate = run.rate.value_or(2);
-  const std::int64_t starts = 4 * rate * (scenario.duration_ms - scenario.quiet_ms) / 1'000;
+  const std::int64_t starts =
+      (has_containers ? 4 : 2) * rate * (scenario.duration_ms - scenario.quiet_ms) / 1'000;
   scenario.options[scenarios::kRateOption] = rate;
   scenario.workloads = {{.kind = scenarios::kCommandsWorkload,
                          .clients = clients,
@@ -82,7 +83,7 @@ Status add_workload(ServerRun run, const harness::ServerFile& file, Scenario& sc
   }
   const std::string& workload = run.workload;
   if (workload == scenarios::kCommandsWorkload) {
-    add_commands(run, scenario);
+    add_commands(run, file.container_of(NodeId(1)) != nullptr, scenario);
     return {};
   }
   const std::set<NodeId>& declared = file.declared().serving;

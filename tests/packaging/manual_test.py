@@ -38,6 +38,7 @@ FOREIGN_FLAGS = {
     "--etcd-servers", "--etcd-upgrade",  # Kubernetes
     "--junitxml", "--test-reporter",  # pytest and node
     "--kept-build",  # ./dev measure campaign
+    "--no-fail-fast", "--nocapture",  # cargo test
 }
 
 

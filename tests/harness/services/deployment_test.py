@@ -61,12 +61,12 @@ class Names(WithProject):
         self.assertRegex(told, "one leads the test, .*plumbline.spared")
 
     def test_the_terminal_only_counts_the_commands_that_no_seed_has_run(self):
-        self.image("own", *(entry(f"opt/antithesis/test/v1/{name}/finally_it", b"#!/bin/sh\n",
-                                  mode=0o755) for name in ("t0", "t1", "t2")))
+        self.image("own", *(entry(f"opt/antithesis/test/v1/t{number}/finally_it", b"#!/bin/sh\n",
+                                  mode=0o755) for number in range(5)))
         self.project(one={"image": "own", "command": sh(SET_UP + STAYS)})
         told = self.run_project(code=INDETERMINATE)
-        self.assertRegex(told, r"properties: 2 never reached, 1 held\n +held .*t1/finally_it.*\n"
-                               r"\.\.\. and 2 more")
+        self.assertRegex(told, r"properties: 4 never reached, 1 held\n +held .*t1/finally_it.*\n"
+                               r"\.\.\. and 4 more")
 
     def test_wrong_values_are_named(self):
         for more, text in (({"mem_limit": "lots"}, 'mem_limit: "lots" is no size'),

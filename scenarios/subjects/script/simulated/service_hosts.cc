@@ -16,6 +16,7 @@
 #include "nodes/base/hash.h"
 #include "scenarios/run/sim_cluster.h"
 #include "sim/linux/images/image.h"
+#include "sim/linux/inputs/inputs.h"
 #include "sim/linux/inputs/secrets.h"
 #include "sim/linux/protocol/socket_notes.h"
 

@@ -178,6 +178,7 @@ class FakeCluster : public Cluster, public Group {
     if (std::erase(group_members.voters, id) > 0) group_members.ghosts.push_back(id);
   }
   bool truncate_file(NodeId id, std::int64_t, const Key&) override { return !state_[id].up; }
+  bool plan_replacement(const Fault&, NodeId) override { return true; }
   void pause_client(std::uint32_t, bool begins) override { lasting += begins ? 1 : -1; }
   void set_own_fault(const Fault&, NodeId, bool begins) override { lasting += begins ? 1 : -1; }
   bool has_own_fault_struck(const Fault&) const override { return true; }

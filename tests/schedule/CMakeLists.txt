@@ -9,10 +9,12 @@ set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   etcd_long_commands # etcd_etcdctl
   front_patience_LongLink # front_patience_SlowDisk
   harness_one_line_OwnWorkload # the other cases of harness_one_line, harness_scripts
+  harness_services_Example # harness_tutorials_Short, harness_services_Compose, common_images_Short
   harness_shrinks_Cuts # harness_shrinks_Why
   harness_simulated_Plumbd # the other cases of harness_simulated
   harness_servers # harness_scripts, harness_verdicts_Some
   harness_worlds_Bugs # harness_verdicts_Some, and the other cases of harness_worlds
+  operating_emptying_Short # operating_full_store, suite_full-disks
   operating_equal_volumes_Short # operating_full_store, suite_full-disks
   operating_full_volume partition_small_volumes # operating_full_store, suite_full-disks
   operating_healing # operating_bootstrap, suite_mistakes
@@ -23,6 +25,7 @@ set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   packaging_recipes # packaging_nights
   plumbctl_silence_Named # the other cases of plumbctl_silence
   testbed_explorer # test_scenarios, testbed_daily
+  tiny_stores_races_Short # races_Short, stacks_races_Short
   tiny_stores_bugs_Short) # harness_verdicts_Some, and the other tests of tiny_stores
 set(tidy "tidy_(banned_calls|dependencies|requirements|style|wording)" test_plants)
 set(first test_.* unsent_requests nodes_storage_.* suite_.*

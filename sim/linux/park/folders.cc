@@ -1,6 +1,7 @@
 #include "sim/linux/park/folders.h"
 
 #include <fcntl.h>
+#include <sys/mount.h>
 #include <sys/sendfile.h>
 #include <unistd.h>
 
@@ -30,7 +31,11 @@ bool is_mount_point(const std::string& path) {
          (status.stx_attributes & kMountRoot) != 0;
 }
 
+// A fork mounts the folders that the machine's /dev/shm has now, and these may be more than the
+// parked world saw.
 void remove_tree(const std::string& path) {
+  if (is_mount_point(path))
+    checked(::umount2(path.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW), "unmount " + path);
   std::error_code error;
   fs::remove_all(path, error);
   require_copy(!error, "a file cannot be removed");

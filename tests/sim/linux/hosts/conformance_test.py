@@ -4,10 +4,13 @@ Each case prints the same natively and on a host, or is refused by name. It has 
 --strace, and with forks. ONLY selects by a pattern.
 """
 
+import contextlib
 import os
 import re
 import shlex
 import subprocess
+import tempfile
+import threading
 
 from hosted import Hosted
 from support.program import given, main
@@ -55,6 +58,24 @@ class Conformance(Hosted):
                 with self.subTest(name):
                     self.setUp()
                     self.compare(name, refusal)
+
+    def test_fork_succeeds_while_the_machine_gets_new_folders(self):
+        is_over = threading.Event()
+
+        def make_folders():
+            with contextlib.ExitStack() as folders:
+                for _ in range(200):
+                    folders.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm"))
+                    is_over.wait(0.01)
+                is_over.wait()
+
+        maker = threading.Thread(target=make_folders)
+        maker.start()
+        self.addCleanup(maker.join)
+        self.addCleanup(is_over.set)
+        run = self.on_hosts("1:for i in 1 2 3 4 5; do sleep 1; done", PLUMBLINE_FORKS="10")
+        self.assertRegex(run.stderr, r"[1-9]\d* forks")
+        self.assertNotIn("in its fork", run.stderr)
 
 
 main("on_hosts", "cases")

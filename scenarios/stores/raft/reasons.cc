@@ -8,6 +8,7 @@
 #include "nodes/raft/describe.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/replica.h"
+#include "nodes/service/backup/places.h"
 #include "scenarios/run/cause_check.h"
 
 namespace plumbline::scenarios {
@@ -108,6 +109,12 @@ bool was_lagging(const Refused& refused) {
          refused.cluster.excuses().may_lack_space(request.server, request.began, request.ended);
 }
 
+bool had_other_backups(const Refused& refused) {
+  return refused.had_rivals(backup::Places::kCount, [](const sim::Request& one) {
+    return has_any_of(one.form, {"/backup", "/Snapshot", "/snapshot"});
+  });
+}
+
 std::vector<Reason> shared_reasons() {
   const auto at_server = [](FactFlag flag) {
     return [flag](const Refused& one) { return one.had(flag, one.request.server); };
@@ -124,6 +131,7 @@ std::vector<Reason> shared_reasons() {
       {why::kMembersChanging, at_server(kChangesMembers)},
       {why::kMembersChanged, have_members_changed},
       {why::kLaggard, was_lagging},
+      {why::kBackupLimit, had_other_backups},
   };
 }
 

@@ -16,6 +16,10 @@ namespace {
 constexpr std::uint64_t kMillion = 1'000'000;
 // Most kinds that are on are so lightly, and one now and then dominates its seed.
 constexpr std::uint64_t kWeights[] = {1, 1, 2, 6};
+constexpr std::int64_t kCrowdMax = 12;
+constexpr std::int64_t kManyOperations = 30;
+constexpr std::int64_t kCrowdValueBytesMax = 2'048;  // longer values cost time, and add no race
+constexpr std::uint64_t kFewKindsMax = 4;
 
 std::int64_t between(KeyedRandom& random, const Key& key, Range range) {
   const auto span = static_cast<std::uint64_t>(range.high - range.low) + 1;
@@ -47,6 +51,45 @@ void choose_workloads(std::vector<WorkloadSpec>& workloads, KeyedRandom& random)
   }
   if (chosen.empty() && !workloads.empty()) chosen.push_back(workloads.front());
   workloads = std::move(chosen);
+}
+
+bool has_variety(const Scenario& scenario, const char* change, KeyedRandom& random) {
+  return scenario.swarm &&
+         random.chance(Key("swarm.varies", change), scenario.swarm->variety_ppm.value_or(0));
+}
+
+// One workload gets many clients on its fewest keys, and the others stay only if each seed has
+// them. All clients end earlier, so that the seed costs about as much as another one. A workload
+// for which the scenario allows only one client may depend on that.
+void concentrate_load(std::vector<WorkloadSpec>& workloads, KeyedRandom& random) {
+  std::vector<WorkloadSpec*> shared;
+  for (WorkloadSpec& workload : workloads) {
+    if (workload.clients.high > 1 && workload.on_ppm > 0 &&
+        workload.value_bytes.high <= kCrowdValueBytesMax)
+      shared.push_back(&workload);
+  }
+  if (shared.empty()) return;
+  WorkloadSpec& crowd = *shared[random.below(Key("swarm.crowded_workload"), shared.size())];
+  for (WorkloadSpec& workload : workloads) {
+    if (std::cmp_less(workload.on_ppm, kMillion)) workload.on_ppm = 0;
+    workload.clients = workload.clients.low;
+    if (workload.operations.low >= kManyOperations)
+      workload.operations = workload.operations.low * (&workload == &crowd ? 4 : 3) / 6;
+  }
+  crowd.on_ppm = kMillion;
+  crowd.clients = std::max(crowd.clients.low, std::min(3 * crowd.clients.low, kCrowdMax));
+  crowd.keys = crowd.keys.low;
+}
+
+// Leaves a few of the kinds. Damage that must occur stays.
+void concentrate_faults(std::vector<FaultKind>& kinds, const Swarm& swarm, KeyedRandom& random) {
+  std::uint64_t wanted = random.between(Key("swarm.few_kinds"), 1, kFewKindsMax);
+  std::uint64_t left = kinds.size();
+  std::erase_if(kinds, [&](FaultKind kind) {
+    const bool is_kept = random.below(Key("swarm.kept", name_of(kind)), left--) < wanted;
+    wanted -= is_kept ? 1 : 0;
+    return !is_kept && !(swarm.damage_once && damages(kind));
+  });
 }
 
 // Which kinds are on in this seed: whole families at a time, then one by one.
@@ -132,6 +175,7 @@ std::vector<FaultKind> allowed_kinds(const Scenario& scenario) {
 
 Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
   Scenario drawn = suite_scenario;
+  if (has_variety(drawn, "crowd", random)) concentrate_load(drawn.workloads, random);
   fix_ranges(drawn, random);
   choose_workloads(drawn.workloads, random);
   if (!drawn.swarm) return drawn;
@@ -140,7 +184,11 @@ Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
     drawn.restore = true;
   std::vector<FaultKind> timed = allowed_kinds(drawn);
   std::erase_if(timed, [](FaultKind kind) { return family_of(kind) == FaultFamily::kMoment; });
-  const std::vector<FaultKind> on = kinds_on(timed, *drawn.swarm, random);
+  std::vector<FaultKind> on = kinds_on(timed, *drawn.swarm, random);
+  if (std::cmp_less(drawn.swarm->on_ppm, kMillion) && has_variety(drawn, "few_kinds", random)) {
+    concentrate_faults(on, *drawn.swarm, random);
+    drawn.swarm->count = suite_scenario.swarm->count.high;
+  }
   std::vector<Fault> faults =
       draw_faults(drawn, weighted(on, random), drawn.swarm->count.low, random);
   faults.insert(faults.end(), drawn.faults.begin(), drawn.faults.end());

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "nodes/service/startup/peer_links.h"
@@ -53,8 +54,11 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
   // The process that answers a call of this one; null if none does.
   Process* callee_at(const Address& peers) const;
   void exit(const Error& error);
-  // Ends `plumbd init`.
-  Status end_init(const Result<std::uint64_t>& identity);
+  // Ends a command that has succeeded.
+  void finish(const std::string& text);
+  // Ends `plumbd init`. `found` reads the identity of the cluster in the directory; zero: none.
+  Status end_init(const Result<std::uint64_t>& identity,
+                  const std::function<std::uint64_t()>& found);
   TakeNotice notices();
   TakeAdvice advice();
   virtual void greeted_by(NodeId /*peer*/, bool /*has_store*/) {}
@@ -93,6 +97,7 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
 
   Machine& machine_;
   const Unit unit_;
+  const bool is_repeat_ = machine_.is_repeating;
   std::optional<World> node_world_;
   std::map<NodeId, Link> links_;
   std::map<NodeId, NodeId> senders_;  // by machine

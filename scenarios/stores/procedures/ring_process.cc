@@ -2,6 +2,7 @@
 
 #include "nodes/replica/defaults.h"
 #include "nodes/ring/backup.h"
+#include "nodes/ring/codec.h"
 #include "nodes/ring/discovery/node.h"
 #include "nodes/ring/http/http.h"
 #include "nodes/ring/node.h"
@@ -21,7 +22,11 @@ class RingProcess final : public Process {
     if (machine.program == Machine::Program::kInit) {
       storage_ = ring::make_disk_storage(own, kSmallEngine);
       begin([this, &own](Yield& yield) {
-        return end_init(ring::create_ring(yield, own, *storage_, read_flags()));
+        return end_init(ring::create_ring(yield, own, *storage_, read_flags()), [&] {
+          const auto row = storage_->read(yield, ring::kRestoredRow);
+          const auto ring = row ? ring::restored_ring_in(*row, {}) : row.error();
+          return ring ? *ring : 0;
+        });
       });
       return;
     }

@@ -220,12 +220,10 @@ bool Advisee::carry_out_at(Machine* machine, const Advice& advice) {
     case Action::kStartEmpty: site_.empty(*machine); break;
     case Action::kDropFlag:
     case Action::kStopFormer: hands_.take_back_flags(*machine); break;
-    case Action::kInit:
-      if (!hands_.has_destroyed_all() || !hands_.has_backup()) return false;
-      [[fallthrough]];
+    case Action::kRepeatRestore: site_.empty(*machine); [[fallthrough]];
     case Action::kRepeatInit:
-    case Action::kRepeatRestore:
-      if (advice.action == Action::kRepeatRestore) site_.empty(*machine);
+    case Action::kInit:
+      if (advice.action == Action::kInit && !hands_.has_only_backup()) return false;
       site_.stop(*machine);
       hands_.restore(*machine);
       return true;

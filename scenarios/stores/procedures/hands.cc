@@ -292,6 +292,7 @@ void Hands::clone(const Machine& original) {
   if (site_.is_up(copy) || copy.is_in_service || copy.is_staging || !site_.is_up(original)) return;
   if (original.silence != Machine::Silence::kNone || copy.silence == Machine::Silence::kCutOff)
     return;
+  site_.spare_commands();  // the original must keep running
   const bool was_whole = console_.status().is_whole() && console_.now() >= original.named_from;
   const Process* const first = site_.process_on(original);
   if (first == nullptr) return;

@@ -44,6 +44,11 @@ void Process::exit(const Error& error) {
   world_.tasks.halt(error.message());
 }
 
+void Process::confirm() {
+  must_confirm_ = true;
+  if (machine_.command) machine_.command->is_confirmed = true;
+}
+
 void Process::finish(const std::string& text) {
   if (site_.simulation.is_dying(machine_.id)) return;
   world_.tasks.halt(text);

@@ -43,7 +43,7 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
   // It has begun as an empty founder, and a member that could have told it better still runs.
   bool has_ignored_survivor() const;
   // `plumbd confirm`, beside the running node.
-  void confirm() { must_confirm_ = true; }
+  void confirm();
 
  protected:
   // Each is called once. `run` is the first task of the process.

@@ -99,6 +99,8 @@ void Site::repeat_if_interrupted(Machine& machine) {
   machine.is_repeating = false;
   machine.program = Machine::Program::kNode;
   machine.unit = usual;
+  auto* const again = dynamic_cast<Process*>(simulation.node(machine.id));
+  if (again != nullptr && command.is_confirmed) again->confirm();
 }
 
 void Site::spare_commands() {

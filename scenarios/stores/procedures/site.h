@@ -48,6 +48,7 @@ struct Machine {
     Unit unit;
     Program program;
     std::shared_ptr<sim::Interruption> interruption;
+    bool is_confirmed = false;  // `plumbd confirm` has run beside it, and is interrupted with it
   };
 
   NodeId id;  // in the simulation

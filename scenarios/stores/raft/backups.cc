@@ -22,6 +22,7 @@ namespace plumbline::scenarios {
 namespace {
 
 const trace::Probe kBackupChecked{"backup.checked", trace::Probe::Need::kOptional};
+const trace::Probe kRestoreInterrupted{"backup.restore_interrupted", trace::Probe::Need::kOptional};
 
 constexpr const char* kUnfinishedDownload = "download";
 constexpr Duration kRestoredWithin = seconds(30);
@@ -39,6 +40,7 @@ struct RestoredStore {
   raft::GroupIdentity identity;
   Revision revision;
   bool took_damaged = false;
+  bool was_interrupted = false;
 };
 
 // As after a copy that broke off, or on a bad medium. Heads and ends of files have the most rules.
@@ -61,7 +63,7 @@ using Command = std::function<void(World&, const replica::ReplicaOptions&)>;
 // The operator repeats an interrupted restore, and empties the directory if that is refused. A
 // restore that has got as far as its log is complete. The node runs `command` when it starts.
 Status restore_to_end(sim::Simulation& simulation, NodeId node, const Restoring& restoring,
-                      const Bytes& file, Command& command) {
+                      const Bytes& file, Command& command, bool& was_interrupted) {
   std::shared_ptr<sim::Interruption> interruption;
   Status done;
   command = [&](World& world, const replica::ReplicaOptions& options) {
@@ -71,6 +73,7 @@ Status restore_to_end(sim::Simulation& simulation, NodeId node, const Restoring&
   };
   for (bool has_leftovers = false;; has_leftovers = interruption->has_struck) {
     simulation.start(node);
+    was_interrupted = was_interrupted || interruption->has_struck;
     const bool has_succeeded = simulation.is_up(node) && done;
     simulation.crash(node, has_succeeded ? sim::CrashKind::kPower : sim::CrashKind::kProcess);
     if (has_succeeded || !replica::check_has_no_log(*simulation.current_image(node))) return {};
@@ -112,7 +115,8 @@ RestoredStore restore_cluster(const Restoring& restoring, const Bytes& file, std
     if (tries_damaged) simulation.start(member.node);
     simulation.kill(member.node);
     if (store.took_damaged) return store;
-    const Status restored = restore_to_end(simulation, member.node, restoring, file, command);
+    const Status restored =
+        restore_to_end(simulation, member.node, restoring, file, command, store.was_interrupted);
     if (restored) continue;
     store.problem = restored.error().message();
     return store;
@@ -280,6 +284,7 @@ std::optional<Violation> check_downloads(SimCluster& cluster, const Restoring& r
       later = later + kRestoredWithin;
       const RestoredStore store = restore_cluster(restoring, file, is_first ? restoring.members : 1,
                                                   seed, identities.size() % 2 == 1, later);
+      if (store.was_interrupted) cluster.simulation().trace().reached(kRestoreInterrupted);
       if (store.took_damaged)
         return violation_in(cluster, "backup",
                             "a damaged copy of the backup " + name + " was restored");

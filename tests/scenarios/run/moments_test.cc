@@ -252,7 +252,7 @@ TEST(Rush, ClientsHurryToOneKeyWhileTheTaskIsHeld) {
   std::map<std::string, int> calls_by_key;
   for (const checker::Operation& one : whole.cluster().recorder().history().operations) {
     if (one.invoked_at > period.started.ns && one.invoked_at < period.ended.ns)
-      ++calls_by_key[one.key];
+      ++calls_by_key[std::string(one.key)];
   }
   EXPECT_GE(std::ranges::max(calls_by_key | std::views::values), 3);
 }

@@ -58,7 +58,8 @@ TEST(Variety, SomeSeedsHaveOneCrowdedWorkloadOrManyFaultsOfFewKinds) {
     EXPECT_EQ(crowd.keys, 2);
     std::multiset<FaultKind> kinds;
     for (const Fault& one : drawn.faults) {
-      if (!needs_moments(one)) kinds.insert(one.kind);
+      const bool is_extra = needs_moments(one) || one.kind == FaultKind::kDiskCallError;
+      if (!is_extra) kinds.insert(one.kind);
     }
     EXPECT_LE(std::set(kinds.begin(), kinds.end()).size(), 4U);
     EXPECT_GE(kinds.size(), 4U);

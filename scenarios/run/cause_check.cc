@@ -153,6 +153,7 @@ bool CauseCheck::is_allowed(const sim::Request& failed, const Allowance& allowan
     return false;
   if (allowance.applies && !allowance.applies(cluster_.scenario())) return false;
   if (allowance.needs_fault && !has_fault(failed)) return false;
+  if (allowance.covers && !allowance.covers({failed, cluster_, *this, facts_})) return false;
   // Failed requests must not explain each other. Otherwise all of them could fail.
   const auto is_circular = [&](const sim::Request& one) {
     if (one.form == failed.form) return one.answer != Answer::kServed;

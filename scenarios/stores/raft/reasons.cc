@@ -49,6 +49,7 @@ void observe_replica(const SimCluster& cluster, NodeId node, Facts& facts) {
   const replica::SnapshotInbox* const inbox = group.snapshots().inbox();
   if (inbox != nullptr && inbox->index() > group.applied()) facts.flags |= kGetsSnapshot;
   if (member->waits_for_space()) facts.flags |= kLacksSpace;
+  if (group.disk_is_full()) facts.flags |= kIsFull;
   if (core.leading() != nullptr) observe_leader(group, facts);
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/replica/replica.h"
 #include "nodes/service/startup/peer_links.h"
 #include "nodes/world/node_streams.h"
 #include "scenarios/stores/procedures/site.h"
@@ -33,6 +34,7 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
   virtual bool is_only_voter() const = 0;
   virtual bool counts(NodeId member) const = 0;
   virtual bool has_quorum() const = 0;
+  virtual const replica::Replica* running_replica() const { return nullptr; }
   // The other cluster because of which it refuses clients; zero: it serves.
   virtual std::uint64_t rival() const { return 0; }
   // It has an address for the other's number, and that leads to the other.

@@ -46,6 +46,9 @@ class RaftProcess final : public Process, private startup::Host {
                                               : node_->core()->configuration().voters.size() == 1;
   }
   bool has_quorum() const override { return node_ && group().leading_term(); }
+  const replica::Replica* running_replica() const override {
+    return node_ && node_->core() != nullptr && !node_->has_forgotten() ? node_.get() : nullptr;
+  }
 
  private:
   replica::Group& group() const { return *node_->group(options_.group); }

@@ -10,6 +10,7 @@
 
 #include "nodes/base/advice.h"
 #include "nodes/service/startup/joining.h"
+#include "scenarios/stores/ring/ring_audit.h"
 #include "sim/disk/disk_state.h"
 #include "sim/disk/interruption.h"
 #include "sim/world.h"
@@ -113,6 +114,7 @@ class Site {
   const StoreKind& kind;
   std::vector<Machine> machines;
   Machine* discovery = nullptr;  // of a ring that has one
+  scenarios::RingAudit* ring_audit = nullptr;
   // The operator follows the manual of today. Otherwise the commands are those of release 0.4.0.
   bool uses_init = false;
   std::uint64_t last_created = 0;  // the identity that `plumbd init` has printed

@@ -3,15 +3,18 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "scenarios/run/sim_cluster.h"
+#include "scenarios/stores/controller/api/audit.h"
 #include "scenarios/stores/procedures/advisee.h"
 #include "scenarios/stores/procedures/deadlines.h"
 #include "scenarios/stores/procedures/full_disks.h"
 #include "scenarios/stores/procedures/slow_clients.h"
 #include "scenarios/stores/procedures/survivor.h"
+#include "scenarios/stores/ring/ring_audit.h"
 
 namespace plumbline::procedures {
 namespace {
@@ -30,6 +33,13 @@ class OperatedCluster final : public scenarios::SimCluster {
       : SimCluster(system, scenario, std::move(options)) {
     for (const scenarios::Server& server : servers())
       site.machines.push_back({server.node, server.address, {"peer-" + server.address.host}});
+    // An audit follows one cluster. With small disks the operator makes no slip, and so no other.
+    if (scenario.disk.capacity_kib.low != 0) {
+      site.ring_audit = &ring_audit_;
+      if (system.name == "controller")
+        controller_audit_.emplace(simulation(), this->scenario(), recorder(),
+                                  controller::Options());
+    }
     recorder().reference() = this;
   }
 
@@ -48,6 +58,10 @@ class OperatedCluster final : public scenarios::SimCluster {
   // The hooks of the store's system expect its own nodes.
   void after_event(NodeId node) override {
     if (node.value <= site.machines.size()) site.repeat_if_interrupted(machine_of(node));
+    const auto* const own =
+        controller_audit_ && node ? dynamic_cast<Process*>(simulation().node(node)) : nullptr;
+    if (own != nullptr && own->running_replica() != nullptr)
+      controller_audit_->observe(node, *own->running_replica());
   }
   std::string describe(NodeId /*node*/) const override { return "running"; }
   std::vector<scenarios::MemoryPart> memory_of(NodeId /*node*/) const override { return {}; }
@@ -64,6 +78,9 @@ class OperatedCluster final : public scenarios::SimCluster {
     return make(site, machine_of(world.self), world);
   }
   Machine& machine_of(NodeId node) { return site.machines.at(node.value - 1); }
+
+  scenarios::RingAudit ring_audit_{*this, std::bind_front(&Judge::object, &judge)};
+  std::optional<scenarios::api::Audit> controller_audit_;
 };
 
 // The first client is the operator. The others write and read at any machine that runs.

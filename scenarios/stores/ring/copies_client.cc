@@ -78,7 +78,7 @@ class CopiesClient final : public ClientLoop {
       answers[server.node] = *status;
       const std::uint64_t pairs = add_copies(server.node, list.body);
       // All owners might leave the same copy out of their lists.
-      if (context_.scenario.option("audit") != 0 && status->pairs != pairs) return false;
+      if (status->pairs != pairs) return false;
     }
     for (const auto& [node, status] : answers) {
       for (const auto& [member, state] : status.members) {

@@ -82,7 +82,9 @@ std::unique_ptr<Node> RingCluster::make_node(World& world) {
     may_refill_.insert(node);
     audit_.expect_loss(node);
   }
-  const bool is_audited = scenario().option("audit") != 0 && simulation().has_own_disk(node);
+  // No invariant survives a disk that lies. Such a run is a control, which tests the checkers.
+  const auto lies = std::ranges::count(scenario().faults, FaultKind::kDiskLies, &Fault::kind);
+  const bool is_audited = lies == 0 && simulation().has_own_disk(node);
   return make_ring_node({world, scenario(), servers()}, is_audited ? &audit_ : nullptr);
 }
 

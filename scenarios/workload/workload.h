@@ -27,6 +27,7 @@ struct ClientSlot {
   std::uint64_t next_operation = 0;
   std::map<std::string, std::int64_t> last_seen;  // by key: what a compare-and-swap expects
   bool done = false;
+  std::string awaited = {};  // for reports: what it polls for, such as "the removal of tombstones"
 
   Padding padding() const {
     return {static_cast<std::uint64_t>(spec.value_bytes.low), spec.uneven_sizes};

@@ -1,6 +1,7 @@
 #include "scenarios/swarm/swarm.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
@@ -134,6 +135,23 @@ void remove_faults(Scenario& drawn) {
   for (WorkloadSpec& workload : drawn.workloads) workload.stall_ppm = 0;
 }
 
+// Short faults that overlap leave no quorum healthy for long, so nothing demands service from one.
+void leave_one_long_fault(Scenario& drawn, KeyedRandom& random) {
+  using enum FaultKind;
+  const auto takes_node_away = [](const Fault& one) {
+    return !one.trigger && !one.stays &&
+           std::ranges::contains(std::array{kKill, kPowerLoss, kPause, kPartition}, one.kind);
+  };
+  const auto found = std::ranges::find_if(drawn.faults, takes_node_away);
+  if (found == drawn.faults.end() || drawn.cluster.nodes.low < 3) return;
+  Fault fault = *found;
+  const auto end_us = static_cast<std::uint64_t>(faults_end(drawn).ns / 1'000);
+  fault.at = microseconds(random.between(Key("swarm.long_fault_at"), end_us / 20, end_us / 3));
+  fault.duration = microseconds(end_us - 1) - fault.at;
+  fault.nodes.resize(1);
+  drawn.faults = {fault};
+}
+
 // A scenario demands an effect of its own faults, and of all kinds if each seed must have them.
 std::vector<FaultKind> kinds_by_chance(const Scenario& drawn, const std::vector<Fault>& own) {
   std::set<FaultKind> kinds(drawn.drawn_kinds.begin(), drawn.drawn_kinds.end());
@@ -185,7 +203,8 @@ Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
   std::vector<FaultKind> timed = allowed_kinds(drawn);
   std::erase_if(timed, [](FaultKind kind) { return family_of(kind) == FaultFamily::kMoment; });
   std::vector<FaultKind> on = kinds_on(timed, *drawn.swarm, random);
-  if (std::cmp_less(drawn.swarm->on_ppm, kMillion) && has_variety(drawn, "few_kinds", random)) {
+  const bool may_concentrate = std::cmp_less(drawn.swarm->on_ppm, kMillion);
+  if (may_concentrate && has_variety(drawn, "few_kinds", random)) {
     concentrate_faults(on, *drawn.swarm, random);
     drawn.swarm->count = suite_scenario.swarm->count.high;
   }
@@ -198,6 +217,9 @@ Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
     drawn.faults.push_back(std::move(fault));
   }
   std::sort(drawn.faults.begin(), drawn.faults.end(), by_time);
+  if (may_concentrate && suite_scenario.faults.empty() &&
+      has_variety(drawn, "long_fault", random) && random.chance(Key("swarm.long"), kMillion / 2))
+    leave_one_long_fault(drawn, random);
   if (drawn.strict && suite_scenario.faults.empty() &&
       random.chance(Key("swarm.no_fault"), kMillion / 8))
     remove_faults(drawn);

@@ -49,7 +49,8 @@ TEST(Variety, SomeSeedsHaveOneCrowdedWorkloadOrManyFaultsOfFewKinds) {
   scenario.faults.clear();
   for (WorkloadSpec& spec : scenario.workloads) spec.keys = {2, 20};
   scenario.swarm = {.count = {2, 14}, .squeeze_ppm = 0, .moments = 0, .variety_ppm = 1'000'000};
-  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+  int long_faults = 0;
+  for (std::uint64_t seed = 0; seed < 40; ++seed) {
     KeyedRandom random(seed);
     const Scenario drawn = draw(scenario, random);
     const WorkloadSpec crowd =
@@ -62,8 +63,12 @@ TEST(Variety, SomeSeedsHaveOneCrowdedWorkloadOrManyFaultsOfFewKinds) {
       if (!is_extra) kinds.insert(one.kind);
     }
     EXPECT_LE(std::set(kinds.begin(), kinds.end()).size(), 4U);
-    EXPECT_GE(kinds.size(), 4U);
+    const bool has_one_long_fault =
+        drawn.faults.size() == 1 && drawn.faults[0].duration > seconds(15);
+    long_faults += has_one_long_fault ? 1 : 0;
+    EXPECT_TRUE(kinds.size() >= 4 || has_one_long_fault);
   }
+  EXPECT_GT(long_faults, 0);
 }
 
 TEST(Variety, ADrawnScenarioIsAGoodFile) {

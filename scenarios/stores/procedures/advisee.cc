@@ -227,10 +227,7 @@ bool Advisee::carry_out_at(Machine* machine, const Advice& advice) {
       site_.stop(*machine);
       hands_.restore(*machine);
       return true;
-    case Action::kRestoreAll:
-      for (Machine* const one : site_.in_service()) site_.empty(*one);
-      for (Machine* const one : site_.in_service()) hands_.restore(*one);
-      return true;
+    case Action::kRestoreAll: hands_.restore_all(); return true;
     case Action::kNameAddresses:
       for (Machine* const one : site_.in_service()) {
         if (one->unit.peers.contains(advice.node))

@@ -213,6 +213,13 @@ void Hands::restore(Machine& machine) {
   site_.start(machine);
 }
 
+// The ring may have served in between, and may get the same identity again.
+void Hands::restore_all() {
+  if (backup_ != nullptr) console_.judge.give_up_except(backup_->keys);
+  for (Machine* const one : site_.in_service()) site_.empty(*one);
+  for (Machine* const one : site_.in_service()) restore(*one);
+}
+
 bool Hands::init(Machine& machine, std::shared_ptr<const Backup> backup, std::uint64_t share_of) {
   const Unit usual = machine.unit;
   machine.unit.restore = std::move(backup);

@@ -34,6 +34,7 @@ class Hands {
   void take_back_flags(Machine& machine);
   void enlist(Machine& machine);
   void restore(Machine& machine);
+  void restore_all();
   // The operator knows what the command may lose.
   void accept_loss_at(const Machine& machine);
 

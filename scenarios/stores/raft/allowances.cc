@@ -101,12 +101,14 @@ std::vector<Allowance> allowed_in_all() {
        .forms = {"change-members", "transfer-leadership", "MemberAdd", "MemberRemove",
                  "MemberPromote", "MoveLeader", "mkv.ControlPlane/", "/backup"},
        .needs_fault = true},
-      // Such a segment holds two or three records, and takes four syncs.
+      // Beside 10 KiB of header, such a segment holds two or three records. It takes four syncs.
       {.name = "a burst of writes waits for tiny segments on a slow disk",
        .forms = {"command"},
        .applies =
            [](const Scenario& drawn) {
-             return drawn.cluster.segment_kib.low < 12 && drawn.disk.sync_us.high > 5'000;
+             const std::int64_t room = (drawn.cluster.segment_kib.low - 10) << 10;
+             return (room < 2 << 10 || has_values_of(drawn, room)) &&
+                    drawn.disk.sync_us.high > 5'000;
            },
        .reasons = {why::kLate}},
       {.name = "a request waits for a small budget of memory",
@@ -169,7 +171,11 @@ std::vector<Allowance> allowances_of(const std::string& store) {
             .causes = {"RmPart"},
             .reasons = {why::kStillRunning}}};
   if (store == "ring")
-    all = {at_limit("open requests", {why::kQueueFull}, has_below("requests_log2", 12))};
+    all = {at_limit("open requests", {why::kQueueFull}, has_below("requests_log2", 12)),
+           {.name = "a backup takes two round trips for each key, because pages hold only one",
+            .forms = {"GET /v1/backup"},
+            .applies = has_below("page_bytes", 64),
+            .reasons = {why::kLate}}};
   // Rights are checked for each page, and the status has left with the first.
   if (store == "controller")
     all = {at_limit("streams", {why::kCallLimit},

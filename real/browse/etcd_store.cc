@@ -1,4 +1,7 @@
+#include <algorithm>
 #include <map>
+#include <string>
+#include <vector>
 
 #include "network/etcd/messages.pb.h"
 #include "nodes/etcd/response.h"
@@ -71,21 +74,20 @@ class EtcdStore final : public Store {
     return known.ok() ? check(access) : no_leader();
   }
   bool allows(const Access& access) const override { return !check(access); }
+  bool is_writer(const Bytes& caller) const override { return allows({{caller, Needs::kWrite}}); }
   std::string rights_tag(const Bytes& caller) const override {
-    if (!guard().accounts().enabled()) return {};
-    return std::string(allows({caller, Needs::kRead}) ? "r" : "-") +
-           (allows({caller, Needs::kWrite}) ? "w" : "-");
+    return guard().accounts().enabled() ? tag_of(permissions_of(identify(caller).caller)) : "";
   }
 
   std::optional<Refusal> read(Yield& yield, const Access& access,
                               const std::function<void(const View&)>& look) override {
-    return show(yield, access.caller, look);
+    return show(yield, access, look);
   }
 
   Found find(Yield& yield, const Access& access, const Bytes& key) override {
     Found found;
     LeaseId attached;
-    found.refusal = show(yield, access.caller, [&](const MvccView& view) {
+    found.refusal = show(yield, access, [&](const MvccView& view) {
       found.version = view.find(key);
       attached = view.lease_of(key);
     });
@@ -99,13 +101,13 @@ class EtcdStore final : public Store {
   Spaces spaces(Yield& yield, const Access& access, const std::string& /*after*/) override {
     Space all{.stored_bytes = node_.state().bytes()};
     const auto refusal =
-        show(yield, access.caller, [&](const View& view) { all.keys = view.count(keys_with("")); });
+        show(yield, access, [&](const View& view) { all.keys = view.count(keys_with("")); });
     return {refusal, {all}};
   }
 
-  Ranking ranking(Yield& yield) override {
+  Ranking ranking(Yield& yield, const Access& access) override {
     Ranking found;
-    found.refusal = show(yield, std::nullopt, [&](const MvccView& view) {
+    found.refusal = show(yield, access, [&](const MvccView& view) {
       found.writes = view.count_writes(kRankedChanges).ranking();
     });
     return found;
@@ -145,30 +147,50 @@ class EtcdStore final : public Store {
     return guard().identify(token_of(caller), certified_in(caller));
   }
 
-  // The routes count and search all keys, so a permission for some is not enough.
+  const std::vector<access::Permission>& permissions_of(const access::Caller& caller) const {
+    static const std::vector<access::Permission> all{{keys_with(""), true, true}};
+    static const std::vector<access::Permission> none;
+    const access::Accounts& accounts = guard().accounts();
+    if (!accounts.check_role(caller, access::kRoot)) return all;
+    const auto found = accounts.permissions_by_user().find(caller.user);
+    return found == accounts.permissions_by_user().end() ? none : found->second.permissions;
+  }
+
   std::optional<Refusal> check(const Access& wanted) const {
     const etcd::Guard::Identity identity = identify(wanted.caller);
     if (identity.denied) return Refusal{401, "the store has accounts; send the token of a user"};
-    const auto may = [&](access::Right right) {
-      return !guard().accounts().check(identity.caller, right, {Bytes(1, '\0'), Bytes(1, '\0')});
+    const auto may = [&](access::Right right, bool access::Permission::* gives_it) {
+      return std::ranges::any_of(permissions_of(identity.caller), gives_it) &&
+             std::ranges::none_of(wanted.keys, [&](KeyRange keys) {
+               if (keys.key.empty()) keys.key = Bytes(1, '\0');  // the first of all keys
+               return guard().accounts().check(identity.caller, right, keys).has_value();
+             });
     };
     const bool writes = wanted.needs == Needs::kWrite;
-    if (may(access::Right::kRead) && (!writes || may(access::Right::kWrite))) return std::nullopt;
-    return Refusal{403, "this request needs the permission to " +
-                            std::string(writes ? "read and write" : "read") +
-                            " all keys, which user " + identity.caller.user + " lacks"};
+    if (may(access::Right::kRead, &access::Permission::read) &&
+        (!writes || may(access::Right::kWrite, &access::Permission::write))) {
+      return std::nullopt;
+    }
+    return Refusal{403, "user " + identity.caller.user + " lacks the permission to " +
+                            (writes ? "read and write" : "read") +
+                            (wanted.keys.empty() ? " any key" : " all keys of this request")};
   }
 
-  // Without `caller`, the route checks afterwards what its caller may see.
-  std::optional<Refusal> show(Yield& yield, const std::optional<Bytes>& caller,
+  std::optional<Refusal> show(Yield& yield, const Access& wanted,
                               const std::function<void(const MvccView&)>& look) {
     const replica::Reply reply = service_.executor().catch_up(yield, deadline());
     if (reply.how != replica::Ended::kDone) return no_leader();
-    if (auto refusal = caller ? check({*caller, Needs::kRead}) : std::nullopt) return refusal;
+    if (auto refusal = check(wanted)) return refusal;
+    std::vector<KeyRange> readable;
+    for (const access::Permission& one : permissions_of(identify(wanted.caller).caller)) {
+      if (one.read) readable.push_back(one.keys);
+    }
+    std::ranges::sort(readable, {}, &KeyRange::key);
     replica::Group& group = *node_.group(node_.options().group);
     const auto& machine = etcd::machine_of(group);
-    const Status shown = machine.scan(
-        yield, [&](const auto& store, const auto& backend) { look(MvccView(store, backend)); });
+    const Status shown = machine.scan(yield, [&](const auto& store, const auto& backend) {
+      look(MvccView(store, backend, readable));
+    });
     if (shown) return std::nullopt;
     if (is_abandoned(shown.error())) return Refusal{503, shown.error().detail};
     group.report_damage(shown.error());

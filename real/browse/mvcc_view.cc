@@ -9,6 +9,26 @@
 
 namespace plumbline::browse {
 
+bool MvccView::shows(BytesView key) const {
+  return std::ranges::any_of(readable_, [&](const KeyRange& one) { return one.contains(key); });
+}
+
+std::vector<KeyRange> MvccView::readable_parts(KeyRange keys) const {
+  std::vector<KeyRange> parts;
+  for (const KeyRange& one : readable_) {
+    const Bytes first = std::max(keys.key, one.key);
+    if (one == KeyRange() || !keys.contains(first) || !one.contains(first)) continue;
+    const Bytes end = one.single() ? one.key + '\0' : one.end;
+    if (one.endless() || !keys.contains(end)) {
+      parts.push_back({first, keys.end});
+      break;
+    }
+    parts.push_back({first, end});
+    keys.key = end;
+  }
+  return parts;
+}
+
 Revision MvccView::oldest() const {
   return Revision(static_cast<std::uint64_t>(std::max<std::int64_t>(store_.compacted(), 0)));
 }
@@ -23,7 +43,10 @@ Version MvccView::version_in(const mvcc::KeyScan& scan) const {
 
 std::uint64_t MvccView::count(const KeyRange& keys) const {
   // KeyCounts writes only after add() and remove().
-  return mvcc::KeyCounts(const_cast<mvcc::Backend&>(backend_)).count(keys);
+  const mvcc::KeyCounts counts(const_cast<mvcc::Backend&>(backend_));
+  std::uint64_t sum = 0;
+  for (const KeyRange& part : readable_parts(keys)) sum += counts.count(part);
+  return sum;
 }
 
 // Moves the beginning of the range by whole segments (nodes/etcd/mvcc/FORMAT.md), and subtracts
@@ -45,12 +68,16 @@ void MvccView::pass_segments(KeyRange& keys, std::uint64_t& skip) const {
 
 std::vector<Bytes> MvccView::names(const KeyRange& keys, std::uint64_t skip,
                                    std::uint64_t limit) const {
-  KeyRange rest = keys;
-  if (skip > mvcc::KeyCounts::kSegmentKeys) pass_segments(rest, skip);
   std::vector<Bytes> found;
-  mvcc::KeyScan scan(backend_, rest, revision());
-  for (std::uint64_t passed = 0; found.size() < limit && scan.next(); ++passed) {
-    if (passed >= skip) found.push_back(scan.key());
+  for (KeyRange& part : readable_parts(keys)) {
+    if (skip > mvcc::KeyCounts::kSegmentKeys) pass_segments(part, skip);
+    for (mvcc::KeyScan scan(backend_, part, revision()); found.size() < limit && scan.next();) {
+      if (skip == 0) {
+        found.push_back(scan.key());
+      } else {
+        --skip;
+      }
+    }
   }
   return found;
 }
@@ -58,15 +85,17 @@ std::vector<Bytes> MvccView::names(const KeyRange& keys, std::uint64_t skip,
 bool MvccView::scan(const Scan& scan, const std::function<bool(Version)>& visit) const {
   KeyRange keys = keys_with(scan.prefix);
   keys.key = std::max(keys.key, scan.after + '\0');
-  for (mvcc::KeyScan one(backend_, keys, scan.at); one.next();) {
-    if (!visit(scan.values ? version_in(one) : Version{.key = one.key()})) return false;
+  for (const KeyRange& part : readable_parts(keys)) {
+    for (mvcc::KeyScan one(backend_, part, scan.at); one.next();) {
+      if (!visit(scan.values ? version_in(one) : Version{.key = one.key()})) return false;
+    }
   }
   return true;
 }
 
 std::optional<Version> MvccView::find(const Bytes& key) const {
   mvcc::KeyScan scan(backend_, KeyRange{.key = key}, revision());
-  return scan.next() ? std::optional(version_in(scan)) : std::nullopt;
+  return shows(key) && scan.next() ? std::optional(version_in(scan)) : std::nullopt;
 }
 
 LeaseId MvccView::lease_of(const Bytes& key) const {
@@ -77,6 +106,7 @@ LeaseId MvccView::lease_of(const Bytes& key) const {
 // Compacted records may still be there. Of them, only the one that the oldest revision shows
 // counts.
 std::optional<Version> MvccView::version_at(const Bytes& key, Revision at) const {
+  if (!shows(key)) return std::nullopt;
   const Bytes first = mvcc::version_key(key, {std::max(at, oldest()), ~std::uint32_t{0}});
   const std::unique_ptr<mvcc::Cursor> record = backend_.cursor_in_group();
   record->seek(first);
@@ -98,6 +128,7 @@ Changes MvccView::changes(watch::Position from, std::size_t bytes) const {
     }
     mvcc::KeyValue changed = scan.key_value();
     taken += kChangeBytes + changed.key.size() + changed.value.size();
+    if (!shows(changed.key)) continue;
     Version version{.key = std::move(changed.key), .revision = changed.mod_revision};
     if (changed.version != 0) version.value = std::move(changed.value);
     found.items.push_back({"", std::move(version)});
@@ -111,7 +142,8 @@ controller::HotKeys MvccView::count_writes(int most) const {
   record->seek_before(mvcc::change_key({revision().next(), 0}));
   for (; most > 0 && record->valid() && record->key().starts_with(mvcc::kChanges); --most) {
     if (mvcc::position_of_change(record->key()).revision < oldest()) break;
-    keys.count("", Bytes(mvcc::decode_change(record->value()).key));
+    const Bytes key(mvcc::decode_change(record->value()).key);
+    if (shows(key)) keys.count("", key);
     record->seek_before(Bytes(record->key()));
   }
   return keys;

@@ -1,15 +1,19 @@
 #pragma once
 
+#include <span>
+
 #include "nodes/etcd/mvcc/key_scan.h"
 #include "nodes/etcd/mvcc/store.h"
 #include "real/browse/store.h"
 
 namespace plumbline::browse {
 
+// Has only the keys in `readable`. Those ranges are sorted by their first keys, and may overlap.
 class MvccView final : public View {
  public:
-  MvccView(const mvcc::Store& store, const mvcc::Backend& backend)
-      : store_(store), backend_(backend) {}
+  MvccView(const mvcc::Store& store, const mvcc::Backend& backend,
+           std::span<const KeyRange> readable)
+      : store_(store), backend_(backend), readable_(readable) {}
 
   Revision revision() const override { return store_.revision(); }
   bool knows(Revision at) const override { return oldest() <= at && at <= revision(); }
@@ -27,12 +31,16 @@ class MvccView final : public View {
   controller::HotKeys count_writes(int most) const;
 
  private:
+  bool shows(BytesView key) const;
+  // In their order, and without overlaps. REQUIRES: the range has an end, or is endless.
+  std::vector<KeyRange> readable_parts(KeyRange keys) const;
   Revision oldest() const;
   Version version_in(const mvcc::KeyScan& scan) const;
   void pass_segments(KeyRange& keys, std::uint64_t& skip) const;
 
   const mvcc::Store& store_;
   const mvcc::Backend& backend_;
+  const std::span<const KeyRange> readable_;
 };
 
 }  // namespace plumbline::browse

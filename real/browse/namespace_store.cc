@@ -1,8 +1,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "nodes/base/hash.h"
-#include "nodes/base/hex.h"
 #include "nodes/base/utf8.h"
 #include "nodes/controller/store.h"
 #include "real/browse/stores.h"
@@ -115,14 +113,16 @@ class NamespaceStore final : public Store, public namespaces::Follower {
 
   bool allows(const Access& access) const override { return !store_.guard().check(access); }
 
+  bool is_writer(const Bytes& caller) const override {
+    const access::Token* const token = store_.live().summary().rights->find(caller);
+    return store_.guard().has_all_rights(caller) ||
+           (token != nullptr &&
+            std::ranges::any_of(token->permissions, &access::Permission::write));
+  }
+
   std::string rights_tag(const Bytes& caller) const override {
     const access::Token* const token = store_.live().summary().rights->find(caller);
-    if (token == nullptr) return {};
-    Bytes all;
-    for (const auto& [keys, reads, writes] : token->permissions) {
-      all += keys.key + '\0' + keys.end + '\0' + (reads ? 'r' : '-') + (writes ? 'w' : '-');
-    }
-    return hex16(hash_bytes(all));
+    return token != nullptr ? tag_of(token->permissions) : "";
   }
 
   std::optional<Refusal> read(Yield& yield, const Access& access,
@@ -161,7 +161,7 @@ class NamespaceStore final : public Store, public namespaces::Follower {
     return found;
   }
 
-  Ranking ranking(Yield& yield) override {
+  Ranking ranking(Yield& yield, const Access& /*access*/) override {
     return {store_.catch_up(yield), store_.live().reads.ranking(), store_.live().writes.ranking()};
   }
 
@@ -181,7 +181,7 @@ class NamespaceStore final : public Store, public namespaces::Follower {
     for (const Write& write : writes) {
       command.writes.push_back(item_of(write));
       if (!write.keeps_ttl) continue;
-      const Found found = find(yield, {access.caller, Needs::kRead, access.space}, write.key);
+      const Found found = find(yield, {{access.caller, Needs::kRead, access.space}}, write.key);
       if (found.refusal) return {found.refusal};
       command.writes.back().ttl_ms = found.time_left.value_or(Duration()).ns / milliseconds(1).ns;
     }

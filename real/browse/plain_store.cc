@@ -4,7 +4,6 @@
 #include <array>
 
 #include "nodes/base/hash.h"
-#include "nodes/base/lower_case.h"
 
 namespace plumbline::browse {
 namespace {
@@ -79,12 +78,12 @@ Answer list_plain(PlainCall& call) {
 }
 
 Answer search_plain(PlainCall& call) {
-  const Bytes text = lower_case(call.text);
+  const Bytes text = fold_case(call.text);
   const Page page = page_of(call);
   List list;
   for (const Version& one : page.items) {
-    const bool in_name = contains(one.key, text);
-    if (in_name || (call.values && contains(one.value.value_or(""), text)))
+    const bool in_name = contains(one.key, call.text, text);
+    if (in_name || (call.values && contains(one.value.value_or(""), call.text, text)))
       list.add(Object().bytes("key", one.key).flag("inValue", !in_name));
   }
   return with_next(page,

@@ -1,8 +1,12 @@
 #include <algorithm>
+#include <boost/locale/utf.hpp>
+#include <boost/spirit/home/support/char_encoding/unicode/query.hpp>
 #include <cstring>
 #include <utility>
 
-#include "nodes/base/lower_case.h"
+#include "nodes/base/hash.h"
+#include "nodes/base/hex.h"
+#include "nodes/base/utf8.h"
 #include "real/browse/level.h"
 #include "real/browse/requests.h"
 
@@ -52,11 +56,39 @@ bool wait_for_revision(Call& call, Revision revision, Instant end) {
 
 }  // namespace
 
-// memmem() takes linear time, whatever a client searches for.
-bool contains(const Bytes& text, const Bytes& lower_case_part) {
-  const Bytes lower = lower_case(text);
-  return ::memmem(lower.data(), lower.size(), lower_case_part.data(), lower_case_part.size()) !=
-         nullptr;
+std::string tag_of(const std::vector<access::Permission>& permissions) {
+  Bytes all;
+  for (const auto& [keys, reads, writes] : permissions)
+    all += keys.key + '\0' + keys.end + '\0' + (reads ? 'r' : '-') + (writes ? 'w' : '-');
+  return hex16(hash_bytes(all));
+}
+
+// The upper case comes first, because a letter may have two lower cases, as the Greek sigma does.
+Bytes fold_case(BytesView text) {
+  namespace ucd = boost::spirit::ucd;
+  namespace utf = boost::locale::utf;
+  Bytes folded;
+  folded.reserve(text.size());
+  for (auto at = text.begin(); at != text.end();) {
+    const auto first = at;
+    const utf::code_point code = utf::utf_traits<char>::decode(at, text.end());
+    if (code >= 0x80 && utf::is_valid_codepoint(code)) {
+      folded += encode_utf8(ucd::to_lowercase(ucd::to_uppercase(code)));
+    } else {
+      folded += code >= 'A' && code <= 'Z' ? static_cast<char>(code - 'A' + 'a') : *first;
+      at = first + 1;
+    }
+  }
+  return folded;
+}
+
+// memmem() takes linear time, whatever a client searches for. A part that is not UTF-8 may begin
+// or end within a letter, so the unchanged bytes count too.
+bool contains(const Bytes& text, const Bytes& part, const Bytes& folded_part) {
+  const auto has = [](const Bytes& whole, const Bytes& wanted) {
+    return ::memmem(whole.data(), whole.size(), wanted.data(), wanted.size()) != nullptr;
+  };
+  return has(text, part) || has(fold_case(text), folded_part);
 }
 
 Answer describe(const Bytes& key, const Found& found) {
@@ -80,7 +112,6 @@ Answer list_namespaces(Call& call) {
       object.text("namespace", space.name).number("keys", space.keys);
       if (space.bytes) object.number("bytes", *space.bytes);
       object.number("storedBytes", space.stored_bytes);
-      object.flag("writable", call.may(Needs::kWrite, space.name));
       if (!list.add_to_page(object))
         return Object().json("items", list.finish()).bytes("next", last);
       last = space.name;
@@ -90,6 +121,8 @@ Answer list_namespaces(Call& call) {
 }
 
 Answer list_children(Call& call) {
+  const bool may_read = call.may(Needs::kRead, call.space, {keys_with(call.prefix)});
+  const bool may_write = call.may(Needs::kWrite, call.space, {keys_with(call.prefix)});
   return call.read([&](const View& view) -> Answer {
     const bool counts = !call.names_only;
     const Level level = read_level(view, {call.prefix, call.separator, call.skip, counts});
@@ -102,6 +135,7 @@ Answer list_children(Call& call) {
       list.add(object);
     }
     Object answer;
+    answer.flag("readable", may_read).flag("writable", may_write);
     if (counts) answer.number("before", level.before).number("total", level.total);
     return answer.number("revision", view.revision().value).json("items", list.finish());
   });
@@ -129,7 +163,7 @@ Answer list_keys(Call& call) {
 }
 
 Answer search_keys(Call& call) {
-  const Bytes text = lower_case(call.text);
+  const Bytes text = fold_case(call.text);
   return call.read([&](const View& view) -> Answer {
     List list;
     Bytes last;
@@ -140,8 +174,8 @@ Answer search_keys(Call& call) {
       if (searched == kSearchedKeysMax || bytes > kReadBytesMax || matches == kMatchesMax) {
         return false;
       }
-      const bool in_name = contains(one.key, text);
-      if (in_name || (call.values && contains(*one.value, text))) {
+      const bool in_name = contains(one.key, call.text, text);
+      if (in_name || (call.values && contains(*one.value, call.text, text))) {
         if (!list.add_to_page(Object().bytes("key", one.key).flag("inValue", !in_name)))
           return false;
         ++matches;
@@ -161,7 +195,12 @@ Answer search_keys(Call& call) {
 
 Answer read_entry(Call& call) {
   const Version absent{.key = call.key};
-  if (!call.revision) return describe(call.key, call.store.find(call.yield, call.access, call.key));
+  if (!call.revision) {
+    Answer answer = describe(call.key, call.store.find(call.yield, call.access, call.key));
+    if (auto* const entry = std::get_if<Object>(&answer))
+      entry->flag("writable", call.may(Needs::kWrite, call.space, call.access.keys));
+    return answer;
+  }
   return call.read([&](const View& view) -> Answer {
     const Revision at = *call.revision;
     const auto version = at <= view.revision() ? view.version_at(call.key, at) : std::nullopt;
@@ -211,12 +250,13 @@ Answer wait_for_changes(Call& call) {
       .number("revision", found.next.revision.previous().value)
       .number("skip", found.next.sub)
       .flag("more", found.next.revision <= call.store.revision())
+      .flag("writer", call.store.is_writer(call.access.caller))
       .text("rights", call.store.rights_tag(call.access.caller))
       .json("items", list.finish());
 }
 
 Answer rank_keys(Call& call) {
-  const Ranking ranking = call.store.ranking(call.yield);
+  const Ranking ranking = call.store.ranking(call.yield, call.access);
   if (ranking.refusal) return *ranking.refusal;
   Object answer;
   if (ranking.reads) answer.json("mostRead", describe_top(call, *ranking.reads));

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <functional>
+#include <utility>
 #include <variant>
+#include <vector>
 
 #include "nodes/world/world.h"
 #include "real/browse/arguments.h"
@@ -20,8 +22,8 @@ struct Call : Arguments {
   Store& store;
   Access access;
 
-  bool may(Needs needs, const std::string& name) const {
-    return store.allows({access.caller, needs, name});
+  bool may(Needs needs, const std::string& name, std::vector<KeyRange> keys = {}) const {
+    return store.allows({{access.caller, needs, name}, std::move(keys)});
   }
   // See Store::read().
   Answer read(const std::function<Answer(const View&)>& look) const {
@@ -46,7 +48,9 @@ Answer write_keys(Call& call);
 Answer delete_prefix(Call& call);
 
 // Parts of these that plain_store.h uses too.
-bool contains(const Bytes& text, const Bytes& lower_case_part);
+// Gives the letters of UTF-8 one case, and keeps all other bytes.
+Bytes fold_case(BytesView text);
+bool contains(const Bytes& text, const Bytes& part, const Bytes& folded_part);
 const char* effect_of(const Write& write, const std::optional<Version>& old);
 Answer describe(const Bytes& key, const Found& found);
 Answer describe(const Written& written);

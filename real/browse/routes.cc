@@ -2,10 +2,12 @@
 
 #include <array>
 #include <utility>
+#include <vector>
 
 #include "nodes/controller/origin.h"
 #include "nodes/controller/router.h"
 #include "nodes/fiber/read_in_room.h"
+#include "real/browse/level.h"
 
 namespace plumbline::browse {
 namespace {
@@ -15,21 +17,23 @@ struct Route {
   Needs needs;
   const char* members;
   Answer (*run)(Call&);
+  // An answer for a part of the prefix would pass for a whole export, deletion or watch.
+  bool needs_whole_prefix = false;
 };
 
 constexpr std::array<Route, 11> kRoutes{{
     {"namespaces", Needs::kToken, "after", list_namespaces},
     {"children", Needs::kRead, "namespace, prefix, separator, skip, namesOnly", list_children},
-    {"list", Needs::kRead, "namespace, prefix, after, revision, values", list_keys},
+    {"list", Needs::kRead, "namespace, prefix, after, revision, values", list_keys, true},
     {"search", Needs::kRead, "namespace, prefix, after, text, values", search_keys},
     {"entry", Needs::kRead, "namespace, key, revision", read_entry},
     {"history", Needs::kRead, "namespace, key, revision, values", list_versions},
     {"changes", Needs::kToken, "namespace, prefix, revision, skip, rights, waitMs, values",
-     wait_for_changes},
+     wait_for_changes, true},
     {"ranking", Needs::kToken, "none", rank_keys},
     {"compare", Needs::kRead, "namespace, writes", compare_writes},
     {"write", Needs::kWrite, "namespace, writes", write_keys},
-    {"delete-prefix", Needs::kWrite, "namespace, prefix, after, revision", delete_prefix},
+    {"delete-prefix", Needs::kWrite, "namespace, prefix, after, revision", delete_prefix, true},
 }};
 
 std::size_t size_of(const Answer& answer) {
@@ -37,11 +41,22 @@ std::size_t size_of(const Answer& answer) {
   return object != nullptr ? object->size() + 2 : 0;  // with its braces
 }
 
+std::vector<KeyRange> keys_needed(const Route& route, const Arguments& asked) {
+  std::vector<KeyRange> keys;
+  if (!asked.key.empty()) keys.push_back({.key = asked.key});
+  for (const Write& write : asked.writes) keys.push_back({.key = write.key});
+  // Without a prefix, a watch has the changes that the caller may read.
+  if (route.needs_whole_prefix && (route.needs != Needs::kToken || !asked.prefix.empty()))
+    keys.push_back(keys_with(asked.prefix));
+  return keys;
+}
+
 Answer run_route(const Route& route, Yield& yield, World& world, Store& store,
                  const http1::Request& request) {
   Result<Arguments> arguments = parse_arguments(request.body, route.members);
   if (!arguments) return Refusal{400, arguments.error().detail};
-  Access access{store.caller_of(request), route.needs, arguments->space};
+  Access access{{store.caller_of(request), route.needs, arguments->space},
+                keys_needed(route, *arguments)};
   if (access.needs == Needs::kToken && !access.space.empty()) access.needs = Needs::kRead;
   if (const auto refusal = store.admit(yield, access)) return *refusal;
   Call call{std::move(*arguments), yield, world, store, std::move(access)};

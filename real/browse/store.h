@@ -13,14 +13,19 @@
 #include "nodes/controller/guard.h"
 #include "nodes/controller/hot_keys.h"
 #include "nodes/controller/refusal.h"
+#include "nodes/service/access/rights.h"
 #include "nodes/service/watch/event.h"
 
 // What the routes need of a store. A store without namespaces has one whose name is empty.
 namespace plumbline::browse {
 
-using controller::Access;
 using controller::Needs;
 using controller::Refusal;
+
+struct Access : controller::Access {
+  // The caller needs the right for all of these. A controller gives rights only for namespaces.
+  std::vector<KeyRange> keys = {};
+};
 
 // A key after one change.
 struct Version {
@@ -49,7 +54,7 @@ struct Scan {
   bool values = true;  // otherwise only Version::key counts
 };
 
-// One state of one namespace, with its history.
+// One state of one namespace, with its history. It has only keys that the caller may read.
 class View {
  public:
   virtual ~View() = default;
@@ -132,6 +137,8 @@ class Store {
   // The first step of each request. It needs a leader only to refuse a token.
   virtual std::optional<Refusal> admit(Yield& yield, const Access& access) = 0;
   virtual bool allows(const Access& access) const = 0;
+  // Whether the caller may write any key at all.
+  virtual bool is_writer(const Bytes& caller) const = 0;
   // A text that changes when the rights of the caller do.
   virtual std::string rights_tag(const Bytes& caller) const = 0;
 
@@ -140,12 +147,15 @@ class Store {
                                       const std::function<void(const View&)>& look) = 0;
   virtual Found find(Yield& yield, const Access& access, const Bytes& key) = 0;
   virtual Spaces spaces(Yield& yield, const Access& access, const std::string& after) = 0;
-  virtual Ranking ranking(Yield& yield) = 0;
+  virtual Ranking ranking(Yield& yield, const Access& access) = 0;
 
   // Sets the type that the value will have. Refuses what no state could take.
   virtual std::optional<Refusal> prepare(Write& write) const = 0;
   // All take effect, or none. REQUIRES: puts have passed prepare(), and the keys differ.
   virtual Written write(Yield& yield, const Access& access, const std::vector<Write>& writes) = 0;
 };
+
+// For Store::rights_tag().
+std::string tag_of(const std::vector<access::Permission>& permissions);
 
 }  // namespace plumbline::browse

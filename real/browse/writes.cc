@@ -86,7 +86,7 @@ Answer write_keys(Call& call) {
 Answer delete_prefix(Call& call) {
   if (!call.revision) return Refusal{400, "revision required: that at which the keys were counted"};
   Deletion plan;
-  const auto refusal = call.store.read(call.yield, {call.access.caller, Needs::kRead, call.space},
+  const auto refusal = call.store.read(call.yield, {{call.access.caller, Needs::kRead, call.space}},
                                        [&](const View& view) { plan = plan_deletion(view, call); });
   if (refusal) return *refusal;
   if (!plan.writes.empty()) {

@@ -63,7 +63,7 @@ void add_key_routes(const browse::Mount& mount, World& world, const Site& site) 
 
 std::optional<Refusal> admit(const Site& site, Yield& yield, const http1::Request& request) {
   if (site.store)
-    return site.store->admit(yield, {site.store->caller_of(request), browse::Needs::kToken});
+    return site.store->admit(yield, {{site.store->caller_of(request), browse::Needs::kToken}});
   return site.plain_store ? site.plain_store->admit(request) : std::nullopt;
 }
 
@@ -89,7 +89,10 @@ void add_page(http1::Server& server, World& world, const Site& site, const Optio
   add_key_routes(mount, world, site);
   const browse::Object info = info_of(site, options);
   add_route(mount, "info", [site, info](Yield& yield, const http1::Request& request) -> Answer {
-    return browse::Object(info).flag("admitted", !admit(site, yield, request));
+    const std::optional<Refusal> refusal = admit(site, yield, request);
+    browse::Object answer = info;
+    if (refusal) answer.number("status", refusal->status).text("why", refusal->why);
+    return answer.flag("admitted", !refusal);
   });
   const auto add_view = [&](const char* name, const std::function<browse::Object(Yield&)>& view) {
     add_route(mount, name, [site, view](Yield& yield, const http1::Request& request) {

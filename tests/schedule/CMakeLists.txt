@@ -6,6 +6,7 @@ set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   # These are slow, and mostly repeat what the tests after each # show.
   .*_bench # test_bench_load
   check_pages_in_a_browser # test_reports, diagram_in_a_browser
+  console_connections # console_current, front_tls, front_web
   etcd_long_commands # etcd_etcdctl
   front_patience_LongLink # front_patience_SlowDisk
   harness_one_line_OwnWorkload # the other cases of harness_one_line, harness_scripts

@@ -18,7 +18,8 @@ const { outputFiles } = createRequire(resolve("package.json"))("esbuild").buildS
   loader: { ".svg": "copy" },
   bundle: true,
   minify: true,
-  format: "esm",
+  // A module is requested with an Origin. If the server refused that, the page could not show why.
+  format: "iife",
   target: "es2022",
   charset: "utf8",
   outdir: "out",

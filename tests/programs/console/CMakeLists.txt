@@ -3,7 +3,7 @@ if(NOT PLUMBLINE_CONSOLE)
   return()
 endif()
 
-foreach(check interface values browser stores access)
+foreach(check interface values browser stores access current clicks connections)
   plumbline_test(console_${check} ${check}_test.mjs node ${check}_test.mjs ${plumbline_BINARY_DIR}
     NEEDS plumbd plumbctl)
 endforeach()

@@ -16,13 +16,6 @@ async function open(kind, options) {
   return { server, page: await Page.open(browser, server) };
 }
 
-async function edit(page, key, text, part) {
-  await page.go("key", key);
-  await page.lists(".title h2", [key]);
-  await page.click("Edit");
-  await page.fill("Value", text, part);
-}
-
 async function chooseFile(page, path) {
   await page.sees("File of JSON lines");
   const { result } = await page.tab.send("Runtime.evaluate", { expression: "document.querySelector('[type=file]')" });
@@ -186,7 +179,7 @@ describe("the console", () => {
     await page.sees("This key has no value");
     await use("History");
     await use("Restore revision 1");
-    await page.sees("Restored as revision 4.");
+    await page.sees("Restored revision 1 as revision 4.");
     assert.equal((await server.get("dir/k")).value, "first");
     await page.lists(ROWS, ["app", "dir/", "k"]);
     await page.press("/");
@@ -202,8 +195,8 @@ describe("the console", () => {
     context.after(() => second.close());
     const other = await Page.open(second, server);
     await server.put("k", "origin");
-    await edit(page, "k", "mine");
-    await edit(other, "k", "theirs");
+    await page.edit("k", "mine");
+    await other.edit("k", "theirs");
     await save(other, "k");
     await other.close();
     await page.click("Save");
@@ -236,7 +229,7 @@ describe("the console", () => {
     await page.click("Delete");
     await clickBeforeAnswer("Delete", "Cancel");
 
-    await edit(page, "k", "mine");
+    await page.edit("k", "mine");
     assert.equal(await server.put("k", "theirs"), 3);
     await clickBeforeAnswer("Save", "Changes");
     await page.sees("Not saved: the key has changed");
@@ -280,7 +273,7 @@ describe("the console", () => {
     await page.sees("You do not have the right");
     assert.doesNotMatch(await page.text(), /confidential/);
     await grant("app");
-    await edit(page, "k", "typed");
+    await page.edit("k", "typed");
     await server.http("DELETE", "/v1/tokens/user");
     await page.sees("unknown or revoked");
     assert.deepEqual(await page.texts("textarea, pre"), []);
@@ -311,7 +304,7 @@ describe("the console", () => {
     const values = { json: '{"old" :1.10,\r\n"n":9007199254740993}\r\n', large: "old".padEnd(1 << 20, "x") };
     for (const [key, value] of Object.entries(values)) {
       await server.put(key, value);
-      await edit(page, key, "new", "old");
+      await page.edit(key, "new", "old");
       assert((await save(page, key)).value === value.replace("old", "new"), key);
     }
     await page.go("new", "-k");

@@ -6,13 +6,23 @@ import { afterEach, test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { pageOf } from "./children.mjs";
 import { below, oneOf, someOf } from "./random.mjs";
-import { BUILD, FOLDER, killAll, start, startLearner, startMembers, until, utf8 } from "./server.mjs";
+import {
+  BUILD,
+  FOLDER,
+  killAll,
+  start,
+  startLearner,
+  startMembers,
+  startWithAccounts,
+  until,
+  utf8,
+} from "./server.mjs";
 
 afterEach(killAll);
 
-async function allPages(server, name, members) {
+async function allPages(server, name, members, headers) {
   const pages = [];
-  do pages.push(await server.ask(name, { ...members, after: pages.at(-1)?.next }));
+  do pages.push(await server.ask(name, { ...members, after: pages.at(-1)?.next }, headers));
   while (pages.at(-1).next !== undefined);
   return pages;
 }
@@ -141,6 +151,69 @@ test("a token learns nothing of other namespaces (R-plum-64)", async () => {
   }
   assert.equal((await server.post("cluster", {}, { authorization: "" })).status, 401);
 });
+
+test("an MVCC user gets the keys of its permissions, and learns nothing of others", async () => {
+  const { server, ann } = await startWithAccounts(
+    ["READWRITE", "a/", "a0"],
+    ["READ", "a/b", "aa"],
+    ["READ", "b"],
+    ["WRITE", "b/", "b0"],
+    ["READ", "bb", "\0"],
+  );
+  const as = { authorization: ann };
+  const { revision } = await server.ask("changes");
+  const pieces = [..."ab/0\0\xff"];
+  const all = [...new Set(["b", "a/a", "aa", ...Array.from({ length: 2500 }, () => someOf(pieces, 8))])].sort();
+  await server.putAll(all);
+  await server.put("aa", "written most");
+  const keys = all.filter((key) => (key >= "a/" && key < "aa") || key === "b" || key >= "bb");
+  for (let i = 0; i < 60; i++) {
+    const [prefix, separator] = [oneOf(["", someOf(pieces, 2)]), oneOf(["", someOf(pieces, 1)])];
+    const skip = below(pageOf(keys, { prefix, separator, skip: 0 }, 1).total + 2);
+    const { total, before, items } = await server.ask("children", { prefix, separator, skip }, as);
+    assert.deepEqual({ total, before, items }, pageOf(keys, { prefix, separator, skip }, 200));
+  }
+  const keysOf = ({ items }) => items.map(({ key }) => key);
+  assert.deepEqual((await allPages(server, "search", {}, as)).flatMap(keysOf), keys);
+  const changes = [{ revision, more: true, items: [] }];
+  for (let [at] = changes; at.more; changes.push(at))
+    at = await server.ask("changes", { revision: at.revision, skip: at.skip }, as);
+  assert.deepEqual(changes.flatMap(keysOf), keys);
+  assert.equal((await server.ask("namespaces", {}, as)).items[0].keys, keys.length);
+  const { mostWritten } = await server.ask("ranking", {}, as);
+  assert(mostWritten.length > 0 && mostWritten.every(({ key }) => keys.includes(key)));
+
+  const writing = (...names) => ({ writes: names.map((key) => ({ key, value: "w" })) });
+  for (const [name, allowed, ...refused] of [
+    ["entry", { key: "b" }, { key: "aa" }, { key: "aa", revision: revision + 1 }, { key: "b/" }],
+    ["history", { key: "b" }, { key: "aa" }],
+    ["list", { prefix: "a/" }, { prefix: "a" }, {}],
+    ["changes", { prefix: "a0" }, { prefix: "b" }],
+    ["compare", writing("b"), writing("b", "aa")],
+    ["write", writing("a/a"), writing("a/a", "b"), writing("b/")],
+    ["delete-prefix", { prefix: "a/", revision }, { prefix: "a0", revision }, { revision }],
+  ]) {
+    await server.ask(name, allowed, as);
+    for (const members of refused) assert.equal((await server.post(name, members, as)).status, 403, name);
+  }
+});
+
+for (const kind of ["mvcc", "map"]) {
+  test(`${kind}: the search ignores the case of all letters`, async () => {
+    const server = await start(kind);
+    await server.putAll([utf8("émile"), utf8("ΟΔΟΣ"), "\xc3É"]);
+    await server.put("k", "\xff" + utf8("Привет"));
+    for (const [text, key] of [
+      [utf8("ÉMILE"), utf8("émile")],
+      [utf8("οδος"), utf8("ΟΔΟΣ")],
+      [utf8("пРИВЕТ"), "k"],
+      ["\x9f\xce\x94", utf8("ΟΔΟΣ")],
+    ]) {
+      const { items } = await server.ask("search", { text, values: true });
+      assert.deepEqual(items, [{ key, inValue: key === "k" }]);
+    }
+  });
+}
 
 test("the program alone serves the page, in at most 80 KiB", async (context) => {
   copyFileSync(`${BUILD}/bin/plumbd`, `${FOLDER}/plumbd`);

@@ -72,6 +72,20 @@ export class Page {
     await this.type(text);
   }
 
+  async edit(key, text, part) {
+    await this.go("key", key);
+    await this.lists(".title h2", [key]);
+    await this.click("Edit");
+    await this.fill("Value", text, part);
+  }
+
+  /** Waits until the page has begun `count` more requests of this name. */
+  async asks(name, count = 1) {
+    const asked = () => this.tab.requests.filter((url) => url.endsWith(`/${name}`)).length;
+    const wanted = asked() + count;
+    await this.wait(() => asked() >= wanted, `a request ${name}`);
+  }
+
   async press(key, modifiers = 0) {
     const text = modifiers ? "" : key === "Enter" ? "\r" : key.length === 1 ? key : "";
     for (const type of ["keyDown", "keyUp"]) {

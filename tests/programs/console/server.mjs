@@ -42,7 +42,7 @@ async function listenOn(port) {
  * An odd port between those that tests/support and the kernel choose. This process listens on the even port before it
  * until it exits, so that no other test takes the port while its node is down.
  */
-const freePort = () =>
+export const freePort = () =>
   until(async () => {
     const port = 2 * randomInt(31_100 / 2, 32_700 / 2) + 1;
     const trial = (await listenOn(port - 1)) && (await listenOn(port));
@@ -56,6 +56,8 @@ const converting = (from, to) => (name, value) =>
 export const utf8 = (text) => Buffer.from(text).toString("latin1");
 
 class Server {
+  authorization = `Bearer ${ADMIN}`;
+
   constructor(kind, port, command) {
     this.origin = `http://127.0.0.1:${port}`;
     this.namespace = kind === "controller" ? "app" : "";
@@ -81,7 +83,7 @@ class Server {
   /** Repeats the request while there is no leader. */
   http(method, path, body, headers = {}) {
     return until(async () => {
-      const options = { method, agent: false, headers: { authorization: `Bearer ${ADMIN}`, ...headers } };
+      const options = { method, agent: false, headers: { authorization: this.authorization, ...headers } };
       const [response] = await once(request(this.origin + path, options).end(body), "response");
       const answer = {
         status: response.statusCode,
@@ -146,6 +148,29 @@ export async function startMembers(
   }
   await Promise.all(servers.map((server) => server.start()));
   return servers;
+}
+
+/** An MVCC store whose user ann has the role `team`. A permission is [type, key, end]. */
+export async function startWithAccounts(...permissions) {
+  const server = await start("mvcc", { flags: ["--bcrypt-cost=4"] });
+  const call = async (path, members) => {
+    const { status, body } = await server.http("POST", `/v3/auth/${path}`, JSON.stringify(members));
+    assert.equal(status, 200, `${path}: ${body}`);
+  };
+  const range = (key, end = "") => ({ key: btoa(key), range_end: btoa(end) });
+  const tokenOf = (name) => `${plumbctl(server, "token", `--user=${name}:pass`)}`.trim();
+  const permit = (permType, ...keys) => call("role/grant", { name: "team", perm: { permType, ...range(...keys) } });
+  const revoke = (...keys) => call("role/revoke", { role: "team", ...range(...keys) });
+  server.authorization = "";
+  for (const [user, role] of Object.entries({ root: "root", ann: "team" })) {
+    await call("user/add", { name: user, password: "pass" });
+    await call("role/add", { name: role });
+    await call("user/grant", { user, role });
+  }
+  for (const permission of permissions) await permit(...permission);
+  await call("enable", {});
+  server.authorization = tokenOf("root");
+  return { server, permit, revoke, ann: tokenOf("ann") };
 }
 
 export async function joinRing(member) {

@@ -73,7 +73,8 @@ class OneMember(unittest.TestCase):
         self.ctl("put private 2 --ttl 500 --user root:secret")
         self.assertEqual(self.ctl("list --user root:secret").split(), ["private", "team/a"])
         ann = self.ctl("token --user ann:pass").strip()
-        self.assertEqual(self.post("/plumbctl/v1/ranking", {}, ann)[0], 403)
+        self.assertEqual(self.ctl("list team/ --user ann:pass").split(), ["team/a"])
+        self.assertEqual(self.post("/plumbctl/v1/history", {"key": "eA=="}, ann)[0], 403)
         self.assertEqual(self.post("/v0/kv", {"key": "eA==", "value": "eA=="})[0], 400)
         for path in self.node.data.rglob("*"):
             self.assertFalse(path.is_file() and b"secret" in path.read_bytes(), path)

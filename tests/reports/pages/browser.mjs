@@ -16,10 +16,11 @@ const FLAGS = [
 const ADVICE = ["deprecation", "intervention", "recommendation"];
 
 export class Browser {
-  constructor(program) {
+  constructor(program, {flags = [], env} = {}) {
     this.profile = mkdtempSync(join(tmpdir(), "check-pages-"));
-    this.process = spawn(program, [...FLAGS, `--user-data-dir=${this.profile}`, "about:blank"],
-                         {stdio: ["ignore", "ignore", "ignore", "pipe", "pipe"]});
+    this.process = spawn(program,
+                         [...FLAGS, `--user-data-dir=${this.profile}`, ...flags, "about:blank"],
+                         {env, stdio: ["ignore", "ignore", "ignore", "pipe", "pipe"]});
     this.waiting = new Map();
     this.listeners = new Set();
     this.last = 0;

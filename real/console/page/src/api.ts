@@ -15,13 +15,15 @@ export interface Info {
   revisions: boolean;
   readOnly: boolean;
   admitted: boolean;
+  /** Of the refusal, if the user is not admitted. */
+  status?: number;
+  why?: string;
 }
 export interface Space {
   namespace: string;
   keys: number;
   bytes?: number;
   storedBytes: number;
-  writable: boolean;
 }
 export interface KeyName {
   namespace: string;
@@ -42,6 +44,8 @@ export interface Version {
   time?: number;
   ttl?: number;
   leftMs?: number;
+  /** Absent if the store has no rights for reading only. */
+  writable?: boolean;
 }
 export interface Write {
   key: Bytes;
@@ -54,6 +58,9 @@ export interface Write {
 }
 export interface Children {
   revision: number;
+  /** The user has this right for each key that the prefix could have. */
+  readable: boolean;
+  writable: boolean;
   before?: number;
   total?: number;
   items: { name: Bytes; folder?: true; keys?: number }[];
@@ -138,7 +145,7 @@ export type Change = Version & KeyName;
 export type Ranked = KeyName & { count: number };
 export type Effect = "add" | "change" | "leave";
 
-interface Reads {
+export interface Reads {
   info: Info;
   cluster: ClusterState;
   overview: Overview;
@@ -148,11 +155,19 @@ interface Reads {
   search: { items: { key: Bytes; inValue: boolean }[]; searched: number; next?: Bytes };
   entry: Version;
   history: { items: Version[]; next?: number };
-  changes: { items: Change[]; reset: boolean; more: boolean; revision: number; skip: number; rights: string };
+  changes: {
+    items: Change[];
+    reset: boolean;
+    more: boolean;
+    revision: number;
+    skip: number;
+    rights: string;
+    writer: boolean;
+  };
   ranking: { mostRead?: Ranked[]; mostWritten: Ranked[] };
   compare: { items: { effect: Effect; revision?: number }[] } | { invalid: number; message: string };
 }
-interface Changes {
+export interface Changes {
   write: { saved: boolean; revision: number };
   "delete-prefix": { deleted: number; kept: number; next?: Bytes };
 }
@@ -177,7 +192,7 @@ const BASE64_OF_CLUSTER = ["start", "end"];
 const converting = (names: string[], convert: (text: string) => string) => (name: string, value: unknown) =>
   names.includes(name) && typeof value === "string" ? convert(value) : value;
 
-async function post(name: string, body: object, ifSilent: Problem["kind"], stop?: AbortSignal) {
+export async function post(name: string, body: object, ifSilent: Problem["kind"], stop?: AbortSignal) {
   let status: number;
   let text: string;
   let isRefusal: boolean;
@@ -195,7 +210,7 @@ async function post(name: string, body: object, ifSilent: Problem["kind"], stop?
     stop?.throwIfAborted();
     throw new Problem(ifSilent);
   }
-  if (status === 401 && info.value) info.value = { ...info.value, admitted: false };
+  if (status === 401 && info.value) info.value = { ...info.value, admitted: false, status };
   if (status === 401 || status === 403) throw new Problem("rights", text);
   // The server explains why it cannot read its database.
   if (status === 500 && ifSilent === "server") throw new Problem("refused", text);
@@ -210,19 +225,8 @@ export const read = <Name extends keyof Reads>(
   stop?: AbortSignal,
 ): Promise<Reads[Name]> => post(name, body, "server", stop);
 
-/** `stop` has no effect once the change is sent. */
-export async function change<Name extends keyof Changes>(
-  name: Name,
-  body: object,
-  stop?: AbortSignal,
-): Promise<Changes[Name]> {
-  // A browser does not report whether a failed request was sent. So none goes to a server that is down.
-  await read("info", {}, stop);
-  return post(name, body, "unknown");
-}
-
 export async function readSpaces(): Promise<Space[]> {
-  if (!info.value!.history) return [{ namespace: "", keys: 0, storedBytes: 0, writable: true }];
+  if (!info.value!.history) return [{ namespace: "", keys: 0, storedBytes: 0 }];
   const spaces: Space[] = [];
   for (let after: Bytes | undefined = ""; after !== undefined;) {
     const page: Reads["namespaces"] = await read("namespaces", { after });

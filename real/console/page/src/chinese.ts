@@ -22,15 +22,16 @@ export const CHINESE = {
   "This is not JSON. Correct it, or choose Text.": "这不是有效的 JSON。请修正，或切换到“文本”。",
   "Enter 1 to 999999999 seconds.": "请输入 1 到 999999999 秒。",
   "You do not have the right for this.": "您没有此操作的权限。",
-  "Ask the administrator. Your unsaved input is kept.": "请联系管理员。未保存的输入已保留。",
+  "Ask the administrator.": "请联系管理员。",
+  "Your input is kept.": "您的输入已保留。",
   "The server cannot be reached.": "无法连接服务器。",
-  "This request has changed nothing, and your input is kept.": "此请求未做任何更改，您的输入已保留。",
+  "This request has changed nothing.": "此请求未做任何更改。",
   "The store cannot answer now.": "存储暂时无法响应。",
   "This request has changed nothing. The Cluster view shows whether there is a leader.":
     "此请求未做任何更改。可在“集群”页查看是否有领导者。",
   "The outcome is unknown.": "结果未知。",
-  "The change was sent, and its answer was lost. Your input is kept. Repeating it overwrites nothing.":
-    "更改已发送，但未收到响应。您的输入已保留，重试不会覆盖其他更改。",
+  "The change was sent, and its answer was lost. Repeating it overwrites nothing.":
+    "更改已发送，但未收到响应。重试不会覆盖其他更改。",
   "The server has refused this.": "服务器拒绝了此请求。",
   "This did not work.": "操作未成功。",
   "Loading…": "加载中…",
@@ -65,6 +66,9 @@ export const CHINESE = {
   "Not live": "实时更新已中断",
   "{0} change{s} while paused": "暂停期间有 {0} 项变更",
   Live: "实时",
+  Polling: "定时刷新",
+  "This may be out of date. Reading it again takes a while.": "此内容可能已过时，重新读取需要一些时间。",
+  "The whole key": "完整键名",
   Resume: "继续更新",
   Pause: "暂停",
   "The connection to the server is lost.": "与服务器的连接已断开。",
@@ -149,7 +153,9 @@ export const CHINESE = {
   "Create it": "创建此键",
   "Current value": "当前值",
   History: "历史",
-  "Restored as revision {0}.": "已恢复，新修订号为 {0}。",
+  "Restored revision {0} as revision {1}.": "已恢复修订号 {0}，新修订号为 {1}。",
+  "The button had just moved, so nothing was done. Look, and click again.":
+    "按钮刚刚移动过，因此未执行任何操作。请确认后再次点击。",
   deleted: "已删除",
   current: "当前",
   "Restore revision {0}": "恢复修订号 {0}",
@@ -295,4 +301,5 @@ export const CHINESE = {
   "This cannot be undone.": "此操作无法撤销。",
   "Both began with this value": "双方都从此值开始",
   "Saved.": "已保存。",
+  "Only the keys that you may read are shown and counted.": "仅显示和统计您有权读取的键。",
 };

@@ -1,40 +1,70 @@
 // The state of the cluster, which every view needs for its warning.
 import { type Signal, computed, effect, signal } from "@preact/signals";
 import { type ClusterState, type Overview, type Partition, type Problem, info, read, sleep } from "./api";
-import { isVisible } from "./live";
+import { isVisible, outage, paused, refresh } from "./live";
 import { formatSize, t } from "./texts";
 
 const READ_EVERY_MS = 1000;
 const SILENT_AFTER_MS = 5000;
+const ANSWER_WITHIN_MS = 2000;
 const LOW_DISK_SHARE = 0.05;
 const PLENTY_BYTES = 2 ** 30;
 
 /** After a failure there is no data, because an old state would look healthy. */
-type Polled<T> = Signal<{ data?: T; problem?: Problem }>;
+type Polled<T> = Signal<{ data?: T; problem?: Problem; time?: number }>;
 export const cluster: Polled<ClusterState> = signal({});
 export const overview: Polled<Overview> = signal({});
 
 async function poll<T>(into: Polled<T>, load: () => Promise<T>, stop: AbortSignal) {
   while (!stop.aborted) {
-    const began = performance.now();
     const state = await load().then(
       (data) => ({ data }),
       (problem: Problem) => ({ problem }),
     );
-    if (!stop.aborted) into.value = state;
-    await sleep(Math.max(READ_EVERY_MS, performance.now() - began));
+    const isHeld = paused.value && into.value.data && "data" in state;
+    if (!stop.aborted && !isHeld) into.value = { ...state, time: Date.now() };
+    await sleep(READ_EVERY_MS);
   }
 }
+
+const isLate = signal(false);
+const isNotReady = signal(false);
+/** The page learns of changes now. */
+export const isLive = computed(() => !outage.value && !isLate.value && !isNotReady.value);
+/** The banner about a node that is not ready has the reason. */
+export const isDueToNode = (problem?: Problem) => problem?.kind === "leader" && !!overview.value.data?.problem;
+
+/** A node answers this at once and by itself, so it also shows whether the node runs. */
+async function readOverview(stop: AbortSignal) {
+  const timer = setTimeout(() => (isLate.value = true), ANSWER_WITHIN_MS);
+  try {
+    const data = await read("overview", {}, stop);
+    isNotReady.value = !!data.problem;
+    return data;
+  } finally {
+    clearTimeout(timer);
+    isLate.value = false;
+  }
+}
+
+// For the other stores, the request for changes finds an outage.
+overview.subscribe(({ problem }) => {
+  if (info.peek()?.history) return;
+  if (outage.peek() && !problem) refresh();
+  outage.value = problem;
+});
 
 const shouldPoll = computed(() => isVisible.value && info.value?.admitted);
 effect(() => {
   if (!shouldPoll.value) return;
   const stop = new AbortController();
   void poll(cluster, () => read("cluster", {}, stop.signal), stop.signal);
-  void poll(overview, () => read("overview", {}, stop.signal), stop.signal);
+  void poll(overview, () => readOverview(stop.signal), stop.signal);
   return () => stop.abort();
 });
 
+/** Its ages count from then, also while the page is paused. */
+export const timeOfOverview = () => overview.peek().time ?? Date.now();
 export const vitalsOf = (node: number) => overview.value.data?.nodes.find((one) => one.node === node);
 
 const countRunning = ({ replicas }: Partition) =>

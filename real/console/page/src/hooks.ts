@@ -3,36 +3,52 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type KeyName, Problem, sleep } from "./api";
 import { onChanges } from "./live";
 
+const SLOW_MS = 1000;
+const REST_MS_MAX = 15_000;
+
+/** `isBehind`: the data may have changed, and reading it again takes long. */
+export type Reading<T> = { data?: T; problem?: Problem; isBehind?: boolean };
+
 /**
- * Reads now, again when `dependsOn` matches a changed key, and every `everyMs` in a visible tab.
+ * Reads now, and again when `dependsOn` matches a changed key.
  * The arguments of the first call count, so give the component a `key`.
  */
-export function useRead<T>(load: () => Promise<T>, dependsOn: (name: KeyName) => boolean, everyMs?: number) {
-  const [state, setState] = useState<{ data?: T; problem?: Problem }>({});
+export function useRead<T>(load: (ended: AbortSignal) => Promise<T>, dependsOn: (name: KeyName) => boolean) {
+  const [state, setState] = useState<Reading<T>>({});
   useEffect(() => {
-    let [isWanted, isRunning] = [false, false];
+    const end = new AbortController();
+    let [isWanted, isUrgent, isRunning, tookMs] = [true, false, false, 0];
+    const show = (next: (old: Reading<T>) => Reading<T>) =>
+      setState((old) => ({ ...next(old), isBehind: isWanted && tookMs > SLOW_MS }));
     async function run() {
-      isWanted = true;
-      if (isRunning) return;
-      for (isRunning = true; isWanted;) {
-        isWanted = false;
+      for (isRunning = true; isWanted && !end.signal.aborted;) {
+        isWanted = isUrgent = false;
         const began = performance.now();
-        await load().then(
-          (data) => setState({ data }),
-          (problem: Problem) =>
-            setState(({ data }) => ({ problem, data: problem.kind === "rights" ? undefined : data })),
+        const next = await load(end.signal).then(
+          (data) => () => ({ data }),
+          (problem: Problem) => (old: Reading<T>) => ({
+            problem,
+            data: problem.kind === "rights" ? undefined : old.data,
+          }),
         );
+        tookMs = performance.now() - began;
+        show(next);
         // Steady writes must not keep the server reading.
-        await sleep(Math.min(1000, 3 * (performance.now() - began)));
+        for (let restMs = Math.min(3 * tookMs, REST_MS_MAX); restMs > 0; restMs = isUrgent ? 0 : restMs - SLOW_MS)
+          await sleep(Math.min(restMs, SLOW_MS));
       }
       isRunning = false;
     }
     void run();
-    const timer = everyMs && setInterval(() => document.hidden || run(), everyMs);
-    const stopListening = onChanges((isAffected) => isAffected(dependsOn) && run());
+    const stopListening = onChanges((isAffected, hurries) => {
+      if (!isAffected(dependsOn)) return;
+      isWanted = true;
+      isUrgent ||= !!hurries;
+      if (tookMs > SLOW_MS) show((old) => old);
+      if (!isRunning) void run();
+    });
     return () => {
-      isWanted = false;
-      clearInterval(timer);
+      end.abort();
       stopListening();
     };
   }, []);

@@ -1,7 +1,10 @@
 import { effect } from "@preact/signals";
 import { render } from "preact";
+import { guardClicks } from "./clicks";
 import { hasShortcuts, language, theme } from "./settings";
+import { t } from "./texts";
 import { App } from "./views/app";
+import { notify } from "./views/parts";
 
 effect(() => {
   document.documentElement.lang = language.value;
@@ -27,5 +30,7 @@ new MutationObserver(() => {
   const headings = [...document.querySelectorAll<HTMLElement>("main :is(h1, h2)[tabindex]")];
   headings.findLast((heading) => heading.checkVisibility())?.focus();
 }).observe(document.body, { childList: true, subtree: true });
+
+guardClicks(() => notify(t("The button had just moved, so nothing was done. Look, and click again."), "warning"));
 
 render(<App />, document.body);

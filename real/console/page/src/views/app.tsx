@@ -1,8 +1,9 @@
 import { useEffect, useState } from "preact/hooks";
-import { type Info, type Problem, info, read, token } from "../api";
-import { cluster, overview, warnings } from "../health";
+import { type Info, Problem, info, read, token } from "../api";
+import { drafts } from "../drafts";
+import { isDueToNode, isLive, overview, warnings } from "../health";
 import { lateProblem, useAction } from "../hooks";
-import { hasStarted, outage, paused, rights, togglePause } from "../live";
+import { hasStarted, isReadOnly, outage, paused, rights, togglePause } from "../live";
 import { type View, linkTo, route } from "../route";
 import { hasShortcuts, language, theme } from "../settings";
 import { t } from "../texts";
@@ -24,6 +25,8 @@ function SignIn() {
   const [secret, setSecret] = useState("");
   const [error, setError] = useState<string>();
   const action = useAction();
+  const { status, why } = info.value!;
+  const isAnswered = !action.isBusy && !action.problem;
   async function signIn() {
     if (!/^[!-~]+$/.test(secret.trim())) return setError(t("A token consists of visible ASCII characters."));
     token.value = secret.trim();
@@ -33,9 +36,10 @@ function SignIn() {
     <form class="card stack sign-in" onSubmit={submitting(() => action.run(signIn))}>
       <h1 tabIndex={-1}>{t("Sign in")}</h1>
       <p class="muted">{t("This store needs a token. The browser keeps it until you close the tab.")}</p>
-      {token.value && !action.isBusy && !action.problem && (
+      {isAnswered && status !== 401 && <Failure problem={new Problem(status === 403 ? "rights" : "leader", why)} />}
+      {isAnswered && status === 401 && token.value && (
         <Alert title={t("The token is unknown or revoked.")}>
-          {t("Ask the administrator. Your unsaved input is kept.")}
+          {t("Ask the administrator.")} {Object.values(drafts.value).some(Boolean) && t("Your input is kept.")}
         </Alert>
       )}
       <Failure problem={action.problem} />
@@ -100,11 +104,11 @@ const Settings = ({ onClose }: { onClose: () => void }) => (
 );
 
 function LiveState() {
-  const [tone, text] = outage.value
+  const [tone, text] = !isLive.value
     ? ["bad", t("Not live")]
     : paused.value
       ? ["warn", t("{0} change{s} while paused", paused.value.count)]
-      : ["good", t("Live")];
+      : ["good", t(info.value!.history ? "Live" : "Polling")];
   const label = t(paused.value ? "Resume" : "Pause");
   return (
     <>
@@ -181,8 +185,8 @@ export function App() {
           </nav>
         )}
         <div class="actions">
-          {info.value?.readOnly && <span class="badge">{t("Read-only")}</span>}
-          {section && (hasStarted.value || outage.value) && <LiveState />}
+          {isReadOnly.value && <span class="badge">{t("Read-only")}</span>}
+          {section && (hasStarted.value || !info.value!.history || !isLive.value) && <LiveState />}
           <button
             class="quiet"
             aria-label={t("Settings and help")}
@@ -203,11 +207,11 @@ export function App() {
         )}
         {info.value && !section && <SignIn />}
         {section && <Warning hasLink={section.view !== "cluster"} />}
-        {needsStore && <Outage problem={info.value!.history ? outage.value : cluster.value.problem} />}
+        {needsStore && !isDueToNode(outage.value) && <Outage problem={outage.value} />}
         {needsStore && info.value!.history && !hasStarted.value ? (
           <>
             <h1>{t(section.title)}</h1>
-            <ReadState />
+            <ReadState problem={outage.value} />
           </>
         ) : (
           section && <section.Content key={rights.value} />
@@ -217,8 +221,8 @@ export function App() {
         <div class="notice" role="status">
           {notice.value && (
             <p>
-              <Icon name="good" />
-              {notice.value}
+              <Icon name={notice.value.icon} />
+              {notice.value.text}
             </p>
           )}
         </div>

@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { type ClusterState, type Member, type Overview, info } from "../api";
 import { toShortText, toUtf8 } from "../bytes";
 import { toCommand } from "../commands";
-import { cluster, overview } from "../health";
+import { cluster, overview, timeOfOverview } from "../health";
 import { formatDuration, formatSize, formatTime, t } from "../texts";
 import { Graphs } from "./graphs";
 import { MemberCard } from "./member_card";
@@ -100,7 +100,7 @@ function Events({ events }: Pick<Overview, "events">) {
       <ul class="lines events">
         {shown.map(({ ageMs, node, warning, message }) => (
           <li>
-            <span class="muted">{formatTime((Date.now() - ageMs) / 1000)}</span>
+            <span class="muted">{formatTime((timeOfOverview() - ageMs) / 1000)}</span>
             <span class="grow" lang="en">
               Node {node} {toShortText(toUtf8(message), 500)}
             </span>

@@ -1,10 +1,10 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Problem, type Version, change, info, read } from "../api";
+import { Problem, type Version, info, read } from "../api";
 import type { Bytes } from "../bytes";
 import { commandFor } from "../commands";
 import { type Draft, checkDraft, drafts, setDraft, toWrite } from "../drafts";
 import { useAction } from "../hooks";
-import { refresh } from "../live";
+import { change } from "../live";
 import { go, linkTo } from "../route";
 import { formatDuration, formatTime, t } from "../texts";
 import { TYPES, indentJson, toBuffer } from "../value";
@@ -68,7 +68,7 @@ function Conflict({ draft, theirs, onReplace }: { draft: Draft; theirs: Version;
         />
       )}
       <div>
-        <button type="button" class="danger" onClick={onReplace}>
+        <button type="button" class="danger" data-writes={theirs.revision} onClick={onReplace}>
           {t("Replace theirs with mine")}
         </button>
       </div>
@@ -135,7 +135,6 @@ export function Editor({
           base: { ...base, key: write.key, value: write.value, revision },
         });
       if (!left.aborted) go(target);
-      refresh();
       notify(t(info.value!.revisions ? "Saved as revision {0}." : "Saved.", `${revision}`));
     });
 
@@ -222,13 +221,14 @@ export function Editor({
           />
         )}
       </div>
-      <Failure problem={action.problem} />
+      <Failure problem={action.problem} hasInput />
       <div class="actions">
-        <button class="primary" aria-disabled={action.isBusy}>
+        <button class="primary" data-writes aria-disabled={action.isBusy}>
           {t("Save")}
         </button>
         <button
           type="button"
+          data-writes
           aria-disabled={action.isBusy}
           onClick={() => {
             if (action.isBusy) return;

@@ -1,10 +1,11 @@
 // One key.
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { type KeyName, Problem, type Version, type Write, change, info, read } from "../api";
+import { type KeyName, Problem, type Version, type Write, info, read } from "../api";
+import { toText } from "../bytes";
 import { commandFor, toCommand } from "../commands";
 import { drafts, setDraft, toDraft } from "../drafts";
 import { useAction, useRead } from "../hooks";
-import { refresh } from "../live";
+import { change, changedAt, isReadOnly, refresh } from "../live";
 import { linkTo } from "../route";
 import { formatDuration, formatSize, formatTime, t } from "../texts";
 import { type Buffer, countParts, indentJson, isJson, toBuffer } from "../value";
@@ -13,7 +14,9 @@ import { History } from "./history";
 import { Command, Dialog, Empty, Facts, Failure, Name, ReadState, Title, notify } from "./parts";
 import { ValueFrame, ValueText } from "./value_view";
 
-type Read = Version & { readAt: number };
+const TITLE_BYTES_MAX = 100;
+
+type Read = Version & { askedAt: number; readAt: number };
 
 function Countdown({ end }: { end: number }) {
   const [, redraw] = useState(0);
@@ -32,7 +35,6 @@ function DeleteKey({ namespace, write, onClose }: { namespace: string; write: Wr
   const action = useAction();
   async function remove(stop: AbortSignal) {
     const { saved } = await change("write", { namespace, writes: [write] }, stop);
-    refresh();
     if (!saved) throw new Problem("input", t("The key has changed meanwhile. Look at it again."));
     onClose();
     notify(t("The key was deleted."));
@@ -48,7 +50,7 @@ function DeleteKey({ namespace, write, onClose }: { namespace: string; write: Wr
       <Failure problem={action.problem} />
       <div class="actions">
         <button onClick={onClose}>{t("Cancel")}</button>
-        <button class="danger" aria-disabled={action.isBusy} onClick={() => action.run(remove)}>
+        <button class="danger" data-writes aria-disabled={action.isBusy} onClick={() => action.run(remove)}>
           {t("Delete")}
         </button>
       </div>
@@ -63,6 +65,7 @@ function Present({ namespace, entry, canWrite }: { namespace: string; entry: Rea
   const [deletion, setDeletion] = useState<Write>();
   const buffer = useMemo(() => toBuffer(value, chosen?.format, chosen?.part), [value, chosen]);
   const isIndented = buffer.format === "json" && countParts(value) === 1 && isJson(value);
+  if (!deletion && entry.askedAt < changedAt.value) return <div aria-busy="true" />;
   return (
     <>
       <Facts
@@ -95,14 +98,18 @@ function Present({ namespace, entry, canWrite }: { namespace: string; entry: Rea
   );
 }
 
-export function Entry({ name, canWrite, showsHistory }: { name: KeyName; canWrite: boolean; showsHistory: boolean }) {
+export function Entry({ name, showsHistory }: { name: KeyName; showsHistory: boolean }) {
   const { namespace, key } = name;
   const isThis = (changed: KeyName) => changed.namespace === namespace && changed.key === key;
-  const state = useRead<Read>(async () => ({ ...(await read("entry", name)), readAt: performance.now() }), isThis);
+  const state = useRead<Read>(
+    async () => ({ askedAt: performance.now(), ...(await read("entry", name)), readAt: performance.now() }),
+    isThis,
+  );
   const link = linkTo("key", namespace, key);
   const draft = drafts.value[link];
 
   function drawContent(entry: Read) {
+    const canWrite = !isReadOnly.value && entry.writable !== false;
     if (showsHistory) return <History name={name} dependsOn={isThis} current={entry.revision} canWrite={canWrite} />;
     if (draft) return <Editor link={link} draft={draft} isOutdated={entry.revision !== draft.base.revision} />;
     if (!entry.deleted) return <Present namespace={namespace} entry={entry} canWrite={canWrite} />;
@@ -120,8 +127,14 @@ export function Entry({ name, canWrite, showsHistory }: { name: KeyName; canWrit
   return (
     <>
       <Title namespace={namespace}>
-        <Name bytes={key} most={4096} />
+        <Name bytes={key} most={TITLE_BYTES_MAX} />
       </Title>
+      {key.length > TITLE_BYTES_MAX && (
+        <details>
+          <summary>{t("The whole key")}</summary>
+          <ValueText text={toText(key)} label="Key" />
+        </details>
+      )}
       {info.value!.history && (
         <nav class="tabs" aria-label={t("Key")}>
           <a href={link} aria-current={!showsHistory && "page"}>

@@ -1,10 +1,10 @@
 // All keys with one prefix.
 import { useLayoutEffect, useState } from "preact/hooks";
-import { type Children, type Folder, change, read } from "../api";
+import { type Children, type Folder, read } from "../api";
 import { type Bytes, toUtf8 } from "../bytes";
 import { toCommand } from "../commands";
 import { useAction, useRead } from "../hooks";
-import { refresh } from "../live";
+import { change, isReadOnly } from "../live";
 import { formatNumber, t } from "../texts";
 import { exportKeys } from "../transfer";
 import { Command, Dialog, Facts, Failure, Name, ReadState, Title, notify } from "./parts";
@@ -32,7 +32,6 @@ function DeleteFolder({ folder, onClose }: { folder: Folder; onClose: () => void
     } catch (error) {
       if (error !== stop.reason) throw error;
     }
-    refresh();
     onClose();
     notify(t("Deleted {0} key{s}.", deleted) + (kept ? ` ${t("Kept {0} key{s} written after the count.", kept)}` : ""));
   }
@@ -50,7 +49,7 @@ function DeleteFolder({ folder, onClose }: { folder: Folder; onClose: () => void
       <div class="actions">
         <button onClick={onClose}>{t(progress ? "Stop" : "Cancel")}</button>
         {counted && (
-          <button class="danger" aria-disabled={action.isBusy} onClick={() => action.run(remove)}>
+          <button class="danger" data-writes aria-disabled={action.isBusy} onClick={() => action.run(remove)}>
             {t("Delete {0} key{s}", counted.total!)}
           </button>
         )}
@@ -60,7 +59,7 @@ function DeleteFolder({ folder, onClose }: { folder: Folder; onClose: () => void
   );
 }
 
-export function FolderView({ folder, canWrite }: { folder: Folder; canWrite: boolean }) {
+export function FolderView({ folder }: { folder: Folder }) {
   const { namespace, prefix } = folder;
   const state = useRead(
     () => read("children", folder),
@@ -69,7 +68,8 @@ export function FolderView({ folder, canWrite }: { folder: Folder; canWrite: boo
   const [isDeleting, setDeleting] = useState(false);
   const [exported, setExported] = useState(0);
   const action = useAction();
-  const total = state.data?.total ?? 0;
+  const { total = 0, readable, writable } = state.data ?? {};
+  const canWrite = writable && !isReadOnly.value;
 
   async function download(stop: AbortSignal) {
     const href = URL.createObjectURL(await exportKeys(folder, setExported, stop));
@@ -89,7 +89,8 @@ export function FolderView({ folder, canWrite }: { folder: Folder; canWrite: boo
           ]}
         />
       )}
-      {total > 0 && (
+      {readable === false && <p class="muted">{t("Only the keys that you may read are shown and counted.")}</p>}
+      {readable && total > 0 && (
         <>
           <p class="muted">{t("Values stay hidden until you open a key.")}</p>
           <div class="actions">

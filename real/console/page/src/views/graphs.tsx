@@ -2,6 +2,7 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import type { Slot } from "../api";
+import { timeOfOverview } from "../health";
 import { language, theme } from "../settings";
 import { type Text, t } from "../texts";
 
@@ -60,7 +61,10 @@ function optionsFor(lines: Line[], width: number): uPlot.Options {
     cursor: { y: false, drag: { x: false } },
     scales: {
       x: {
-        range: (_, first) => [Math.min(first ?? Infinity, Date.now() / 1000 - SPAN_SECONDS_MIN), Date.now() / 1000],
+        range: (_, first) => [
+          Math.min(first ?? Infinity, timeOfOverview() / 1000 - SPAN_SECONDS_MIN),
+          timeOfOverview() / 1000,
+        ],
       },
       y: { range: (_, __, most) => [0, (most || 1) * 1.1] },
     },
@@ -109,7 +113,7 @@ function Graph({ title, lines, slots }: { title: Text; lines: Line[]; slots: Slo
     };
   }, []);
   useLayoutEffect(() => {
-    const times = slots.map(({ ageMs }) => (Date.now() - ageMs) / 1000);
+    const times = slots.map(({ ageMs }) => (timeOfOverview() - ageMs) / 1000);
     plot.current!.setData([times, ...lines.map(({ valueOf }) => slots.map(valueOf))]);
   }, [slots]);
   return (

@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
-import { type KeyName, Problem, type Version, change, read } from "../api";
+import { type KeyName, Problem, type Version, read } from "../api";
 import { toCommand } from "../commands";
 import { useAction, useRead } from "../hooks";
-import { refresh } from "../live";
+import { change } from "../live";
 import { formatSize, formatTime, t } from "../texts";
 import { Icon } from "./icon";
 import { Command, Empty, Failure, ReadState, notify } from "./parts";
@@ -51,9 +51,8 @@ function Versions({
       namespace: name.namespace,
       writes: [{ key, value, type, ifRevision: current }],
     });
-    refresh();
     if (!written.saved) throw new Problem("input", t("The key has changed meanwhile. Look at it again."));
-    notify(t("Restored as revision {0}.", `${written.revision}`));
+    notify(t("Restored revision {0} as revision {1}.", `${revision}`, `${written.revision}`));
   }
 
   function drawVersion({ revision, deleted, time, size }: Version, index: number) {
@@ -73,6 +72,7 @@ function Versions({
         {canRestore && (
           <button
             aria-label={t("Restore revision {0}", `${revision}`)}
+            data-writes={current}
             onClick={() => action.run(() => restore(revision))}
           >
             {t("Restore")}

@@ -1,10 +1,10 @@
 import { signal } from "@preact/signals";
 import { useState } from "preact/hooks";
-import { Problem, change, info } from "../api";
+import { Problem, info } from "../api";
 import { toUtf8 } from "../bytes";
 import { quote, toCommand } from "../commands";
 import { useAction } from "../hooks";
-import { refresh } from "../live";
+import { change } from "../live";
 import { go, linkTo } from "../route";
 import { formatSize, t } from "../texts";
 import { type Plan, planImport } from "../transfer";
@@ -79,7 +79,6 @@ export function Import({ first }: { first: string }) {
       throw new Problem("input", t("The import has stopped after {0} of {1} key{s}.", done, count));
     } finally {
       setPlanned(undefined);
-      refresh();
     }
     if (source.value === from) source.value = "";
     if (!stop.aborted) go(linkTo("folder", namespace));
@@ -119,13 +118,19 @@ export function Import({ first }: { first: string }) {
       )}
       {plan && <Preview plan={plan} />}
       {written > 0 && <p role="status">{t("Imported {0} key{s}.", written)}</p>}
-      <Failure problem={action.problem} />
+      <Failure problem={action.problem} hasInput />
       <div class="actions">
         <button class={count ? "" : "primary"} aria-disabled={action.isBusy}>
           {t("Preview")}
         </button>
         {count > 0 && (
-          <button type="button" class="primary" aria-disabled={action.isBusy} onClick={() => action.run(apply)}>
+          <button
+            type="button"
+            class="primary"
+            data-writes
+            aria-disabled={action.isBusy}
+            onClick={() => action.run(apply)}
+          >
             {t("Import {0} key{s}", count)}
           </button>
         )}

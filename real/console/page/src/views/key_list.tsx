@@ -1,5 +1,5 @@
 // The keys of a store that cannot count them, a part at a time.
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { info, read } from "../api";
 import { type Bytes, fromText } from "../bytes";
 import { useRead } from "../hooks";
@@ -27,10 +27,8 @@ async function readPart(prefix: Bytes, from: Place, stop: AbortSignal): Promise<
 }
 
 function Part({ prefix, places, turn }: { prefix: Bytes; places: Place[]; turn: (places: Place[]) => void }) {
-  const stop = useRef(new AbortController()).current;
-  useLayoutEffect(() => () => stop.abort(), []);
   const state = useRead(
-    () => readPart(prefix, places.at(-1) ?? { after: "", skip: 0 }, stop.signal),
+    (ended) => readPart(prefix, places.at(-1) ?? { after: "", skip: 0 }, ended),
     () => true,
   );
   const { keys, next } = state.data ?? {};

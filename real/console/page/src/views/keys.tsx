@@ -4,7 +4,7 @@ import { type Space, info, readSpaces } from "../api";
 import { fromText } from "../bytes";
 import { drafts, toDraft } from "../drafts";
 import { useRead } from "../hooks";
-import { refresh } from "../live";
+import { isReadOnly, refresh } from "../live";
 import { go, linkTo, route } from "../route";
 import { arrangement, separator } from "../settings";
 import { t } from "../texts";
@@ -83,20 +83,13 @@ function Browser({ spaces }: { spaces: Space[] }) {
 
 function Detail({ spaces }: { spaces: Space[] }) {
   const { view, namespace, name } = route.value;
-  const { readOnly, namespaces, history } = info.value!;
-  const canWrite = !readOnly && spaces.find((space) => space.namespace === namespace)?.writable !== false;
+  const { namespaces, history } = info.value!;
+  const readOnly = isReadOnly.value;
   const link = linkTo(view === "history" ? "key" : view, namespace, name);
   if (view === "key" || view === "history")
-    return (
-      <Entry
-        key={link}
-        name={{ namespace, key: name }}
-        canWrite={canWrite}
-        showsHistory={history && view === "history"}
-      />
-    );
+    return <Entry key={link} name={{ namespace, key: name }} showsHistory={history && view === "history"} />;
   if (history && (view === "folder" || (view === "keys" && !namespaces && spaces.length)))
-    return <FolderView key={link} folder={{ namespace, prefix: name }} canWrite={canWrite} />;
+    return <FolderView key={link} folder={{ namespace, prefix: name }} />;
   if (view === "import" && !readOnly) return <Import key={link} first={namespace} />;
   if (view === "new" && !readOnly) {
     return (
@@ -140,7 +133,7 @@ export function Keys() {
             <Icon name="refresh" />
             {t("Refresh")}
           </button>
-          {!info.value!.readOnly && (
+          {!isReadOnly.value && (
             <>
               <a class="button" href={linkTo("import", namespace)}>
                 {t("Import")}

@@ -4,6 +4,8 @@ import type { ComponentChildren, InputHTMLAttributes } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { KeyName, Problem } from "../api";
 import { type Bytes, toShortText, toUtf8 } from "../bytes";
+import { isDueToNode } from "../health";
+import type { Reading } from "../hooks";
 import { outage } from "../live";
 import { linkTo } from "../route";
 import { type Text, t } from "../texts";
@@ -11,13 +13,13 @@ import { Icon } from "./icon";
 
 type Parent = { children?: ComponentChildren };
 
-export const notice = signal("");
+export const notice = signal<{ text: string; icon: "good" | "warning" }>();
 let noticeTimer: number;
 
-export function notify(text: string) {
-  notice.value = text;
+export function notify(text: string, icon: "good" | "warning" = "good") {
+  notice.value = { text, icon };
   clearTimeout(noticeTimer);
-  noticeTimer = setTimeout(() => (notice.value = ""), 6000);
+  noticeTimer = setTimeout(() => (notice.value = undefined), 6000);
 }
 
 export const submitting = (run: () => unknown) => (event: Event) => {
@@ -52,26 +54,26 @@ export const Alert = ({ title, children, tone = "bad" }: Parent & { title: strin
 );
 
 const PROBLEMS: Record<Problem["kind"], [Text, Text?]> = {
-  rights: ["You do not have the right for this.", "Ask the administrator. Your unsaved input is kept."],
-  server: ["The server cannot be reached.", "This request has changed nothing, and your input is kept."],
+  rights: ["You do not have the right for this.", "Ask the administrator."],
+  server: ["The server cannot be reached.", "This request has changed nothing."],
   leader: [
     "The store cannot answer now.",
     "This request has changed nothing. The Cluster view shows whether there is a leader.",
   ],
   unknown: [
     "The outcome is unknown.",
-    "The change was sent, and its answer was lost. Your input is kept. Repeating it overwrites nothing.",
+    "The change was sent, and its answer was lost. Repeating it overwrites nothing.",
   ],
   refused: ["The server has refused this."],
   input: ["This did not work."],
 };
 
-export function Failure({ problem }: { problem?: Problem }) {
+export function Failure({ problem, hasInput }: { problem?: Problem; hasInput?: boolean }) {
   if (!problem) return null;
   const [title, advice] = PROBLEMS[problem.kind];
   return (
     <Alert title={t(title)} tone={problem.kind === "unknown" ? "warn" : "bad"}>
-      {advice && t(advice)}
+      {advice && t(advice)} {advice && hasInput && t("Your input is kept.")}
       {problem.message && (
         <p lang={problem.kind === "input" ? undefined : "en"}>{toShortText(toUtf8(problem.message.trim()), 500)}</p>
       )}
@@ -80,8 +82,10 @@ export function Failure({ problem }: { problem?: Problem }) {
 }
 
 /** The banner of the page reports an outage already. */
-export function ReadState({ data, problem }: { data?: unknown; problem?: Problem }) {
-  if (problem && problem.kind !== outage.value?.kind) return <Failure problem={problem} />;
+export function ReadState({ data, problem, isBehind }: Reading<unknown>) {
+  if (problem)
+    return problem.kind === outage.value?.kind || isDueToNode(problem) ? null : <Failure problem={problem} />;
+  if (isBehind) return <p class="muted">{t("This may be out of date. Reading it again takes a while.")}</p>;
   return data ? null : (
     <p class="loading muted" aria-busy="true">
       {t("Loading…")}

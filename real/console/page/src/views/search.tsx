@@ -1,10 +1,11 @@
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type KeyName, type Space, info, read } from "../api";
-import { type Bytes, toUtf8 } from "../bytes";
-import { useAction } from "../hooks";
+import { useSignal } from "@preact/signals";
+import { useState } from "preact/hooks";
+import { type KeyName, type Reads, type Space, info, read, readSpaces } from "../api";
+import { type Bytes, toText, toUtf8 } from "../bytes";
+import { useRead } from "../hooks";
 import { linkTo } from "../route";
 import { t } from "../texts";
-import { Failure, KeyLink, Name } from "./parts";
+import { KeyLink, Name, ReadState } from "./parts";
 
 export interface Query {
   text: Bytes;
@@ -14,44 +15,60 @@ export interface Query {
 // Then the search waits, and its next matches replace these.
 const MATCHES_SHOWN = 100;
 
-export function Search({ query, spaces, onClose }: { query: Query; spaces: Space[]; onClose: () => void }) {
-  const all = useRef(spaces).current;
-  const [state, setState] = useState({
-    space: 0,
-    after: "",
-    searched: 0,
-    found: 0,
-    matches: [] as (KeyName & { inValue: boolean })[],
-  });
-  const action = useAction();
-  const isFull = state.matches.length >= MATCHES_SHOWN;
-  const isComplete = state.space === all.length;
-  const total = Math.max(state.searched, isComplete ? 0 : all.reduce((sum, space) => sum + space.keys, 0));
-  const hasTotal = isComplete || info.value!.history;
-  const named = all.filter(({ namespace }) => toUtf8(namespace).toLowerCase().includes(query.text.toLowerCase()));
+/** How far a search has come. */
+interface Progress {
+  namespace: string;
+  after: Bytes;
+  searched: number;
+  found: number;
+  matches: (KeyName & { inValue: boolean })[];
+  isComplete?: true;
+}
 
-  const proceed = () =>
-    action.run(async (stop) => {
-      let now = isFull ? { ...state, matches: [] } : state;
-      while (now.space < all.length && now.matches.length < MATCHES_SHOWN) {
-        const { namespace } = all[now.space];
-        const { items, searched, next } = await read("search", { ...query, namespace, after: now.after }, stop);
-        now = {
-          space: now.space + (next === undefined ? 1 : 0),
-          after: next ?? "",
-          searched: now.searched + searched,
-          found: now.found + items.length,
-          matches: [...now.matches, ...items.map((item) => ({ ...item, namespace }))],
-        };
-        setState(now);
-      }
-    });
-  useLayoutEffect(() => void proceed(), []);
+async function findMatches(query: Query, now: Progress, report: (now: Progress) => unknown, stop: AbortSignal) {
+  for (const { namespace } of await readSpaces()) {
+    if (toUtf8(namespace) < toUtf8(now.namespace)) continue;
+    for (let after: Bytes | undefined = namespace === now.namespace ? now.after : ""; after !== undefined;) {
+      if (now.matches.length >= MATCHES_SHOWN) return { ...now, namespace, after };
+      const page: Reads["search"] = await read("search", { ...query, namespace, after }, stop);
+      now = {
+        ...now,
+        searched: now.searched + page.searched,
+        found: now.found + page.items.length,
+        matches: [...now.matches, ...page.items.map((item) => ({ ...item, namespace }))],
+      };
+      after = page.next;
+      await report(now);
+    }
+  }
+  return { ...now, isComplete: true as const };
+}
+
+type Props = { query: Query; spaces: Space[]; onClose: () => void };
+
+/** The first search shows its progress. After a change, the next one replaces the matches when it is done. */
+function Matches({ query, spaces, onClose, from, turn }: Props & { from: Progress; turn: (to: Progress) => void }) {
+  const [progress, setProgress] = useState(from);
+  const stopped = useSignal<PromiseWithResolvers<void>>();
+  const report = (now: Progress) => (setProgress(now), stopped.value?.promise);
+  const reading = useRead<Progress>(
+    (ended) => findMatches(query, from, report, ended),
+    () => true,
+  );
+  function toggle() {
+    stopped.value?.resolve();
+    stopped.value = stopped.value ? undefined : Promise.withResolvers();
+  }
+  const state = reading.data ?? progress;
+  const isBusy = !reading.data && !reading.problem;
+  const total = Math.max(state.searched, state.isComplete ? 0 : spaces.reduce((sum, space) => sum + space.keys, 0));
+  const hasTotal = state.isComplete || info.value!.history;
+  const named = spaces.filter(({ namespace }) => namespace.toLowerCase().includes(toText(query.text).toLowerCase()));
 
   return (
     <>
       <div class="tools">
-        <p role="status" aria-busy={!!action.isBusy}>
+        <p role="status" aria-busy={isBusy && !stopped.value}>
           <strong>{t("{0} found", state.found + named.length)}</strong>
           <span class="muted">
             {" "}
@@ -60,14 +77,13 @@ export function Search({ query, spaces, onClose }: { query: Query; spaces: Space
         </p>
         {hasTotal && <progress aria-label={t("Progress")} max={total} value={state.searched} />}
         <div class="actions">
-          {!isComplete && (
-            <button onClick={action.isBusy ? action.stop : proceed}>
-              {t(action.isBusy ? "Stop" : isFull ? "Next matches" : "Continue")}
-            </button>
+          {(isBusy || stopped.value) && <button onClick={toggle}>{t(stopped.value ? "Continue" : "Stop")}</button>}
+          {reading.data && !state.isComplete && (
+            <button onClick={() => turn({ ...state, matches: [] })}>{t("Next matches")}</button>
           )}
           <button onClick={onClose}>{t("Close the search")}</button>
         </div>
-        <Failure problem={action.problem} />
+        <ReadState {...reading} data />
       </div>
       <ul class="lines matches">
         {named.slice(0, MATCHES_SHOWN).map(({ namespace }) => (
@@ -87,4 +103,9 @@ export function Search({ query, spaces, onClose }: { query: Query; spaces: Space
       </ul>
     </>
   );
+}
+
+export function Search(props: Props) {
+  const [from, turn] = useState<Progress>({ namespace: "", after: "", searched: 0, found: 0, matches: [] });
+  return <Matches key={from} {...props} from={from} turn={turn} />;
 }

@@ -92,7 +92,7 @@ function drawRow(tree: Tree, row: number, offset: number) {
           {!isKey && <span class="count">{item.keys ? t("{0} key{s}", item.keys) : "…"}</span>}
         </>
       ) : (
-        <span class="muted">{t("Loading…")}</span>
+        <span class="muted">{tree.problem.value ? "…" : t("Loading…")}</span>
       )}
     </a>
   );

@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Write } from "../api";
 import { diff } from "../diff";
-import { t } from "../texts";
+import { type Text, t } from "../texts";
 import { type Buffer, type Format, countParts, fromBuffer, toBuffer } from "../value";
 import { Icon } from "./icon";
 import { Switch } from "./parts";
@@ -65,9 +65,9 @@ export function ValueFrame({
   );
 }
 
-export const ValueText = ({ text }: { text: string }) =>
+export const ValueText = ({ text, label = "Value" }: { text: string; label?: Text }) =>
   text ? (
-    <pre class="value" tabIndex={0} role="group" aria-label={t("Value")} translate={false}>
+    <pre class="value" tabIndex={0} role="group" aria-label={t(label)} translate={false}>
       {text}
     </pre>
   ) : (

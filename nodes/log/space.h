@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 
+#include "nodes/base/ledger_marks.h"
 #include "nodes/base/time.h"
 
 namespace plumbline::log {
@@ -60,6 +61,8 @@ class Space {
   };
   using ClaimId = std::uint32_t;
 
+  // A simulated run fails if a node at rest still has one.
+  static constexpr const char* kNameInBooks = "claims of disk space";
   static constexpr Duration kMeasureEvery = milliseconds(100);
   // A leader repeats the offer of a snapshot more often than this.
   static constexpr Duration kFailureCountsFor = seconds(3);
@@ -122,6 +125,7 @@ class Space {
   struct Claim {
     std::uint64_t bytes = 0;
     bool waits = false;
+    marks::Holding counted = marks::hold(kNameInBooks);
   };
 
   Update release(Instant now, State next);

@@ -1,5 +1,6 @@
 #include "nodes/partition/directory.h"
 
+#include <algorithm>
 #include <array>
 #include <set>
 
@@ -95,6 +96,13 @@ void Directory::add_replicas(mkv::Partition& partition) const {
     if (is_awaited) partition.add_awaited(replica.node());
     if (is_awaited || members.is_missing(replica)) partition.add_missing(replica.node());
   }
+  // Without a majority, a move cannot fill its new replica, so that must not count as a copy.
+  if (partition.leader() != 0 || 2 * partition.missing_size() <= listed->replicas_size()) return;
+  const auto is_new = [&](const mkv::Node& one) {
+    return !std::ranges::contains(listed->replicas(), one.number(), &mkv::Replica::node);
+  };
+  auto& all = *partition.mutable_nodes();
+  all.erase(std::remove_if(all.begin(), all.end(), is_new), all.end());
 }
 
 NodeId Directory::leader_of(GroupId group) const {

@@ -123,6 +123,10 @@ void Group::publish(const Applied& applied) {
   const raft::Entry& entry = applied.entry;
   applied_ = applied.index;
   replay_.note_applied(applied_, entry.term);
+  // The log has overtaken a snapshot whose sender may be gone. Its transfer would keep its claim of
+  // disk space, and what it has unpacked, until the next one begins.
+  SnapshotInbox* const inbox = snapshots_.inbox();
+  if (inbox != nullptr && inbox->index() == applied_) inbox->partial_removed();
   lag_.note_applied(applied_, world_.clock.now());
   snapshots_.note_applied(entry.payload.size() + kEntryOverhead);
   world_.trace.emit(kApplied, applied.index.value, entry.term.value, applied.revision.value,

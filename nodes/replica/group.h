@@ -103,6 +103,7 @@ class Group {
   }
   // Takes a snapshot soon, because the last checkpoint keeps files that the machine has replaced.
   void renew_snapshot() { snapshots_.renew(); }
+  const log::Space& space() const { return log_.space(); }
   bool disk_is_full() const { return log_.is_full(); }
   bool backlog_exceeds_space() const { return log_.backlog_exceeds_space(); }
   // Writes that add data are refused: this disk is full, or it leads and no quorum has space.

@@ -91,6 +91,10 @@ std::uint64_t Headroom::left_of(const DiskRoom& room) const {
   return without(room.bytes, charges_.back().sum - included->sum);
 }
 
+std::uint64_t Headroom::charged_bytes() const {
+  return UINT64_MAX - left_of({.bytes = UINT64_MAX, .applied = group_.applied()});
+}
+
 // The most that each member of some quorum has. None: no quorum answers.
 std::optional<std::uint64_t> Headroom::room_of_quorum(bool counts_self) const {
   const raft::Raft& core = *group_.core();

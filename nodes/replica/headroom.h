@@ -42,6 +42,8 @@ class Headroom {
   Reply admit(Yield& yield, BytesView command, machine::Demand demand);
   // This leader is short of room, and a quorum of the others has much more.
   bool is_bottleneck() const;
+  // The room that it withholds for admitted commands, until they are applied.
+  std::uint64_t charged_bytes() const;
 
  private:
   // The weight of an entry, and of all that were admitted before it.

@@ -30,12 +30,21 @@ std::optional<wire::OriginFile> decode_origin_file(BytesView bytes) {
   return is_whole ? std::optional(std::move(file)) : std::nullopt;
 }
 
-wire::OriginFile read_origin_file(Yield& yield, Disk& disk) {
+Result<wire::OriginFile> load_origin_file(Yield& yield, Disk& disk) {
   const auto file = disk.open(yield, kOriginFile, OpenMode::kRead);
   Bytes bytes(kOriginBytesMax, '\0');
   const Result<std::size_t> size = file ? (*file)->read(yield, 0, bytes) : file.error();
+  if (!size && size.error().code != Errc::kNotFound) {
+    return Error{size.error().code, "cannot read the file `origin` of the data directory: " +
+                                        size.error().message() + "; check the disk"};
+  }
   bytes.resize(size ? *size : 0);
   return decode_origin_file(bytes).value_or(wire::OriginFile());
+}
+
+wire::OriginFile read_origin_file(Yield& yield, Disk& disk) {
+  const Result<wire::OriginFile> file = load_origin_file(yield, disk);
+  return file ? *file : wire::OriginFile();
 }
 
 Status write_origin_file(Yield& yield, Disk& disk, const wire::OriginFile& file) {

@@ -102,7 +102,9 @@ class Repairs::Repair {
     const bool refuses = reply.reject && reply.round > replay_->went_back_in;
     // The follower has lost its snapshot in a crash, or entries on a damaged disk.
     is_in_vain_ = is_in_vain_ || (refuses && reply.index == held_ && peer->match < held_);
-    if (refuses && reply.index > held_) {
+    // Once the probe has arrived, further appends may be lost within the same round.
+    const bool refuses_again = reply.reject && !replay_->probes && reply.index <= replay_->sent;
+    if ((refuses || refuses_again) && reply.index > held_) {
       *replay_ = {
           .sent = held_, .moved_at = heard_at_, .went_back_in = peer->round, .probes = true};
     }

@@ -217,6 +217,8 @@ void Requests::propose_weighed(Proposal proposal) {
   append(std::move(admitted));
 }
 
+std::uint64_t Requests::charged_bytes() const { return headroom_->charged_bytes(); }
+
 std::optional<DiskRoom> Requests::report_room() {
   return core().leading() == nullptr && has_scale() ? headroom_->report() : std::nullopt;
 }

@@ -60,6 +60,7 @@ class Requests {
   std::optional<DiskRoom> report_room();
   void note_room(ReplicaId from, std::optional<DiskRoom> room);
   bool have_all_reported_room() const;
+  std::uint64_t charged_bytes() const;
   // This disk takes at least the commands that add no data.
   bool takes_deletes() const { return !log_.is_full() || log_.has_space_for_deletes(); }
 

@@ -56,7 +56,7 @@ constexpr Property kProperties[] = {
     {"memory-budget", "", "a node holds no more bytes for its clients than its budget"},
     {"memory-equals-disk", "", "after a restart, a node loads what it had in memory"},
     {"failure-has-cause", "",
-     "the reason of a refusal is true, and without faults each request gets an answer"},
+     "the reason of a refusal is true, and a healthy quorum answers requests"},
     {"books-balance", "",
      "a node at rest holds no more tasks, timers, files or bytes than it needs"},
     {"work-is-done", "", "a node at rest has no background work left"},

@@ -15,13 +15,13 @@ Value to_value(std::optional<std::int64_t> number) { return number ? Value(*numb
 }  // namespace
 
 RecordedClient::RecordedClient(World& world, client::Options options, Recorder& recorder,
-                               std::int64_t process, Duration timeout, std::uint64_t padding_max)
+                               std::int64_t process, Duration timeout, Padding padding)
     : world_(world),
       client_(world, std::move(options)),
       recorder_(recorder),
       process_(process),
       timeout_(timeout),
-      numbers_(padding_max) {}
+      numbers_(padding) {}
 
 Value RecordedClient::decode_list(const std::optional<Bytes>& bytes) const {
   if (!bytes) return Value();

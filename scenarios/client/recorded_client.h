@@ -17,7 +17,7 @@ namespace plumbline::scenarios {
 class RecordedClient {
  public:
   RecordedClient(World& world, client::Options options, Recorder& recorder, std::int64_t process,
-                 Duration timeout, std::uint64_t padding_max);
+                 Duration timeout, Padding padding);
 
   // A register's value; none when absent or when the read was not answered.
   std::optional<std::int64_t> read(Yield& yield, const std::string& key);

@@ -29,6 +29,11 @@ struct Stages {
   // Nodes that need not serve in the end. Nothing: those on which a fault stays.
   std::optional<std::set<NodeId>> absent;
   std::multiset<std::uint32_t> paused;
+  // While a fault holds a task for them, clients make few pauses, and all use `last_key`.
+  int rushes = 0;
+
+  // -- Set by the clients of workload/client_loop.h.
+  std::uint64_t last_key = 0;  // counted from 0
 
   // -- Set by the clients of workload/generated_client.h.
   std::set<std::uint32_t> rehearsed;

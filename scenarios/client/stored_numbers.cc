@@ -14,7 +14,7 @@ constexpr std::int64_t kNobodysValue = INT64_MIN;
 }  // namespace
 
 Bytes StoredNumbers::encode(std::int64_t number) const {
-  const std::uint64_t padding = mix(static_cast<std::uint64_t>(number)) % (padding_max_ + 1);
+  const std::uint64_t padding = padding_.size_for(mix(static_cast<std::uint64_t>(number)));
   return std::to_string(number) + std::string(padding, kPadding);
 }
 

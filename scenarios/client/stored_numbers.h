@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "nodes/base/bytes.h"
+#include "scenarios/client/padding.h"
 
 namespace plumbline::scenarios {
 
@@ -11,7 +12,7 @@ namespace plumbline::scenarios {
 // same number always alike.
 class StoredNumbers {
  public:
-  explicit StoredNumbers(std::uint64_t padding_max) : padding_max_(padding_max) {}
+  explicit StoredNumbers(Padding padding) : padding_(padding) {}
 
   Bytes encode(std::int64_t number) const;
   // Bytes that encode() never made become a value that nobody wrote, so that they reach the checker
@@ -19,7 +20,7 @@ class StoredNumbers {
   std::optional<std::int64_t> decode(const std::optional<Bytes>& bytes) const;
 
  private:
-  std::uint64_t padding_max_;
+  Padding padding_;
 };
 
 }  // namespace plumbline::scenarios

@@ -26,6 +26,8 @@ inline bool needs_moments(const Fault& fault) {
   return fault.trigger || family_of(fault.kind) == FaultFamily::kMoment;
 }
 
+inline bool holds_task(const Fault& fault) { return fault.trigger && fault.trigger->holds_task; }
+
 // What a nemesis can do in a cluster whose code it sees running. Only the simulator offers this.
 class Moments {
  public:
@@ -34,7 +36,8 @@ class Moments {
   // Calls `strike` between two events, when the fault's trigger has fired. That may never happen.
   virtual void await(const Fault& fault, UniqueFunction<void(const Sighting&)> strike) = 0;
 
-  // For faults of FaultFamily::kMoment. The end releases all that the fault still holds back.
+  // For faults of FaultFamily::kMoment. The end releases all that the fault still holds back, and
+  // also ends the wait of a trigger that would hold a task.
   virtual void begin(const Fault& fault) = 0;
   virtual void end(std::uint32_t fault) = 0;
 

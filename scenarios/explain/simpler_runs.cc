@@ -92,6 +92,7 @@ void add_plainer_messages(Variants& variants, const RunFile& run) {
     latency = (latency.low + latency.high) / 2;
   });
   for (std::size_t i = 0; i < run.scenario.workloads.size(); ++i) {
+    variants.add([&](RunFile& next) { next.scenario.workloads[i].uneven_sizes = false; });
     const Range bytes = run.scenario.workloads[i].value_bytes;
     for (const Range smaller : {Range(0), Range(bytes.low / 2, bytes.high / 2)}) {
       variants.add([&](RunFile& next) { next.scenario.workloads[i].value_bytes = smaller; });

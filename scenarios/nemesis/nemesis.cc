@@ -180,6 +180,7 @@ void Nemesis::await_trigger_briefly(std::size_t index) {
 }
 
 void Nemesis::await_trigger(std::size_t index) {
+  if (healed_ && holds_task(plan_[index].fault)) return;
   plan_[index].awaits_trigger = true;
   cluster_.moments()->await(plan_[index].fault, [this, index](const Sighting& seen) {
     if (!std::exchange(plan_[index].awaits_trigger, false)) return;
@@ -191,7 +192,7 @@ void Nemesis::await_trigger(std::size_t index) {
     } else if (shape_of(fault.kind).targets != Targets::kAll) {
       put_first(fault, fault.trigger->at_peer ? *seen.peer : seen.node);
     }
-    if (fault.trigger->delay.ns == 0) return begin(index);
+    if (fault.trigger->delay.ns == 0 || fault.trigger->holds_task) return begin(index);
     cluster_.at(cluster_.now() + fault.trigger->delay, [this, index] { begin(index); });
   });
 }
@@ -288,6 +289,8 @@ void Nemesis::heal_all() {
   torment_.note_over(cluster_.now() + kOperatorsGoOnFor);
   for (std::size_t i = 0; i < plan_.size(); ++i) {
     Planned& planned = plan_[i];
+    if (planned.awaits_trigger && holds_task(planned.fault))
+      cluster_.moments()->end(planned.fault.id);
     if (!planned.fault.stays) end(i);
     // What another fault had cut or held down before is so by this one alone from now on. A process
     // that was down is not paused.

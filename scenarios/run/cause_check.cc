@@ -7,6 +7,7 @@
 
 #include "nodes/base/quote_json.h"
 #include "scenarios/run/sim_run.h"
+#include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/timeouts.h"
 #include "scenarios/workload/reach.h"
 
@@ -19,6 +20,41 @@ constexpr const char* kAmongFaults = "a request is not served while faults or lo
 constexpr int kStepsOfRequest = 20;
 constexpr int kSyncsOfSnapshot = 20;
 constexpr Duration kLookAtServiceEvery = milliseconds(100);
+// An outage ends when this many successes have followed for each failure, or kOutageWeightMax.
+constexpr std::int64_t kFailureWeight = 2;
+constexpr std::int64_t kOutageWeightMax = 8;
+
+const trace::Probe kDemanded{"run.service_demanded_in_fault", trace::Probe::Need::kOptional};
+
+// What one mishap can cost: the retransmission of a packet or a slow message, and an election.
+Duration hiccup_of(const Scenario& scenario) {
+  const NetworkSpec& network = scenario.network;
+  const Duration slow = microseconds(network.slow_ppm.low == 0 ? 0 : network.slow_latency_us.low);
+  return std::max(milliseconds(200), slow) + milliseconds(scenario.cluster.election_timeout_ms.low);
+}
+
+// The more the network loses or delays by itself, the more mishaps can follow each other by chance.
+Duration longest_outage_of(const Scenario& scenario) {
+  const NetworkSpec& network = scenario.network;
+  return hiccup_of(scenario) * (5 + (network.loss_ppm.low + network.slow_ppm.low / 4) / 5'000);
+}
+
+bool is_in_fault(const sim::Request& request, const SimCluster& cluster) {
+  return std::ranges::any_of(cluster.fault_periods(), [&](const FaultPeriod& period) {
+    using enum FaultFamily;
+    const FaultFamily family = family_of(period.fault.kind);
+    return period.started <= request.began && request.ended <= period.ended && family != kClock &&
+           family != kClient && family != kMoment && period.fault.kind != FaultKind::kDuplicate;
+  });
+}
+
+// As in "n1, n2 and n3".
+std::string names_of(const std::set<NodeId>& nodes) {
+  std::string text;
+  for (const NodeId node : nodes)
+    text += (text.empty() ? "" : node == *nodes.rbegin() ? " and " : ", ") + name_of(node);
+  return text;
+}
 
 // The model may refuse the other functions: a comparison fails, or a lock is taken.
 bool has_no_refusal(checker::Function function) {
@@ -105,6 +141,11 @@ std::vector<sim::Request> bare_failures_of(const SimCluster& cluster) {
 
 }  // namespace
 
+CauseCheck::CauseCheck(SimCluster& cluster, const ServiceCheck* service)
+    : cluster_(cluster), service_(service) {
+  cluster.simulation().ledger().keep_from(NodeId(SimCluster::kFirstClient));
+}
+
 void CauseCheck::after_event() {
   if (cluster_.now() < next_look_) return;
   next_look_ = cluster_.now() + kLookAtServiceEvery;
@@ -144,7 +185,7 @@ bool CauseCheck::was_out_of_service(const sim::Request& failed) const {
   if (after == absent_.begin()) return true;
   const auto& [since, absent] = *std::prev(after);
   return absent.contains(failed.server) ||
-         failed.began <= since + settling_time(cluster_.scenario());
+         (!is_quorum_healthy_ && failed.began <= since + settling_time(cluster_.scenario()));
 }
 
 bool CauseCheck::is_allowed(const sim::Request& failed, const Allowance& allowance) const {
@@ -153,6 +194,7 @@ bool CauseCheck::is_allowed(const sim::Request& failed, const Allowance& allowan
     return false;
   if (allowance.applies && !allowance.applies(cluster_.scenario())) return false;
   if (allowance.needs_fault && !has_fault(failed)) return false;
+  if (allowance.covers && !allowance.covers({failed, cluster_, *this, facts_})) return false;
   // Failed requests must not explain each other. Otherwise all of them could fail.
   const auto is_circular = [&](const sim::Request& one) {
     if (one.form == failed.form) return one.answer != Answer::kServed;
@@ -189,12 +231,14 @@ bool CauseCheck::has_allowance(const sim::Request& failed, bool only_outages) co
 
 bool CauseCheck::may_be_unavailable(const sim::Request& failed) const {
   Excuses& excuses = cluster_.excuses();
-  if (excuses.is_among_faults(failed.began, failed.ended) || is_left_to_chance(failed, cluster_))
-    return count(kAmongFaults);
-  // The request that finds old damage fails first, and then its server restarts by itself.
-  const bool has_damage = failed.server && cluster_.disk_was_damaged(failed.server);
-  const TrueTime end = failed.ended + (has_damage ? kLookAtServiceEvery : Duration());
-  if (excuses.excuses_between(Excuse::kFailedRequest, NodeId(), failed.began, end)) return true;
+  if (!is_quorum_healthy_) {
+    if (excuses.is_among_faults(failed.began, failed.ended) || is_left_to_chance(failed, cluster_))
+      return count(kAmongFaults);
+    // The request that finds old damage fails first, and then its server restarts by itself.
+    const bool has_damage = failed.server && cluster_.disk_was_damaged(failed.server);
+    const TrueTime end = failed.ended + (has_damage ? kLookAtServiceEvery : Duration());
+    if (excuses.excuses_between(Excuse::kFailedRequest, NodeId(), failed.began, end)) return true;
+  }
   if (was_out_of_service(failed)) return count("a request fails because a node is out of service");
   const ClientSlot& client = client_of(cluster_, failed);
   if (failed.server &&
@@ -225,6 +269,40 @@ std::optional<std::string> CauseCheck::find_objection(const sim::Request& failed
   return "although no fault explains that";
 }
 
+std::optional<std::string> CauseCheck::find_outage(const sim::Request& request) {
+  const std::set<NodeId> quorum = service_ ? service_->find_quorum_of(request) : std::set<NodeId>();
+  // A client that stalls its connections causes its own failures.
+  if (quorum.empty() || client_of(cluster_, request).spec.stall_ppm.low != 0) return std::nullopt;
+  if (is_in_fault(request, cluster_)) cluster_.simulation().trace().reached(kDemanded);
+  const bool is_served = request.answer == Answer::kServed;
+  is_quorum_healthy_ = true;
+  const bool has_cause =
+      !is_served && (!find_objection(request) || has_allowance(request, /*only_outages=*/false));
+  is_quorum_healthy_ = false;
+  if (has_cause) return std::nullopt;
+  const Duration hiccup = hiccup_of(cluster_.scenario());
+  for (const std::string& which : {"to " + name_of(request.server), "of type " + request.form}) {
+    Outage& outage = outages_[which];
+    if (is_served) {
+      outage.weight = std::max<std::int64_t>(outage.weight - 1, 0);
+      continue;
+    }
+    if (outage.weight == 0) outage = {.since = request.began, .until = {}, .length = {}};
+    outage.weight = std::min(outage.weight + kFailureWeight, kOutageWeightMax);
+    // One mishap can fail all requests of its time, and each of them for any length of time.
+    const TrueTime until = std::max(outage.until, request.ended + hiccup);
+    outage.length =
+        outage.length + std::min(until - std::max(outage.until, request.began), hiccup * 2);
+    outage.until = until;
+    if (outage.length > longest_outage_of(cluster_.scenario())) {
+      return "although " + names_of(quorum) + (quorum.size() == 1 ? " was" : " were") +
+             " a healthy quorum; requests " + which + " have failed since " +
+             seconds_text(outage.since);
+    }
+  }
+  return std::nullopt;
+}
+
 std::optional<Violation> CauseCheck::judge() {
   if (cluster_.has_stopped_for_damage()) {
     cluster_.excuses().skip("failed requests, because a majority of the disks is damaged");
@@ -236,8 +314,10 @@ std::optional<Violation> CauseCheck::judge() {
     for (const sim::Request& one : *requests) {
       // The testbed's operator is a fault, and no client.
       if (one.client.value >= SimCluster::kFirstClient + cluster_.clients().size()) continue;
-      if (one.answer == Answer::kServed || one.answer == Answer::kNone) continue;
-      const std::optional<std::string> objection = find_objection(one);
+      if (one.answer == Answer::kNone) continue;
+      std::optional<std::string> objection = find_outage(one);
+      if (!objection && one.answer != Answer::kServed && cluster_.scenario().strict)
+        objection = find_objection(one);
       if (!objection || has_allowance(one, /*only_outages=*/false)) continue;
       return Violation{.property = "failure-has-cause",
                        .sentence = simulation.name(one.client) + " sent " + one.form +

@@ -3,8 +3,10 @@
 // soon. Names what does not.
 
 #include <algorithm>
+#include <ranges>
 
 #include "checker/history/text.h"
+#include "nodes/base/quote_json.h"
 #include "scenarios/run/first_writes.h"
 #include "scenarios/run/reload_check.h"
 #include "scenarios/run/rest_check.h"
@@ -39,6 +41,28 @@ std::string leaders_of(const SimCluster& cluster, const std::set<NodeId>& outsid
   }
   if (cluster.system().leader_term && !cluster.leader()) return "no leader";
   return describe_leaders(statuses);
+}
+
+// A client may also wait outside of the history: in a request, or between two of them.
+std::string describe_wait(const SimCluster& cluster, const ClientSlot& slot) {
+  const auto operations = std::views::reverse(cluster.recorder().history().operations);
+  const auto last = std::ranges::find(operations, slot.id, &checker::Operation::process);
+  if (last != operations.end() && last->returned_at == checker::kNever) {
+    return ", waiting since " + seconds_text(TrueTime{last->invoked_at}) + " for the answer to " +
+           (last->key.empty() ? checker::call_text(*last)
+                              : std::string(last->name()) + " of key " + last->key);
+  }
+  std::string text = slot.awaited.empty() ? "" : ", waiting for " + slot.awaited;
+  const auto requests = std::views::reverse(cluster.simulation().ledger().requests());
+  const NodeId client(SimCluster::kFirstClient + slot.id - 1);
+  if (const auto sent = std::ranges::find(requests, client, &sim::Request::client);
+      sent != requests.end()) {
+    text += "; its last request was " + sent->form + " to " + name_of(sent->server) + " at " +
+            seconds_text(sent->began);
+    if (sent->ended == TrueTime::never()) return text + ", which has no answer";
+    return text + (sent->detail.empty() ? "" : ", which ended with " + quote_json(sent->detail));
+  }
+  return text + (last == operations.end() ? "" : "; its last was " + std::string(last->name()));
 }
 
 }  // namespace
@@ -153,23 +177,14 @@ Violation SimRun::stalled(const std::string& sentence, std::optional<Stall> caus
 }
 
 std::vector<Stall> SimRun::stuck_clients() const {
-  const checker::History& history = cluster_.recorder().history();
   std::vector<Stall> stalls;
   for (const ClientSlot& slot : cluster_.clients()) {
     if (slot.done) continue;
-    std::string what = "c" + std::to_string(slot.id) + " has not finished (operation " +
-                       std::to_string(std::min(static_cast<std::int64_t>(slot.next_operation),
-                                               slot.spec.operations.low)) +
-                       " of " + std::to_string(slot.spec.operations.low);
-    const auto last = std::find_if(
-        history.operations.rbegin(), history.operations.rend(),
-        [&](const checker::Operation& operation) { return operation.process == slot.id; });
-    if (last != history.operations.rend() && last->returned_at == checker::kNever) {
-      what += ", waiting since " + seconds_text(TrueTime{last->invoked_at}) +
-              " for the answer to " +
-              (last->key.empty() ? checker::call_text(*last)
-                                 : std::string(last->name()) + " of key " + last->key);
-    }
+    const std::string what = "c" + std::to_string(slot.id) + " has not finished (operation " +
+                             std::to_string(std::min(static_cast<std::int64_t>(slot.next_operation),
+                                                     slot.spec.operations.low)) +
+                             " of " + std::to_string(slot.spec.operations.low) +
+                             " of the workload " + slot.spec.kind + describe_wait(cluster_, slot);
     stalls.push_back(
         {std::string(kClientWaits), NodeId(SimCluster::kFirstClient + slot.id - 1), what + ")"});
   }

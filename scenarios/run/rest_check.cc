@@ -21,7 +21,8 @@ constexpr Duration kSilentClientsKeptFor = seconds(80);
 constexpr const char* kOfClients = "connections of clients";
 constexpr const char* kOfNodes = "connections of nodes";
 constexpr const char* kOnlyForRequests[] = {"bytes of memory for clients", "waiters for memory",
-                                            "open exports", Budget::kNameInBooks};
+                                            "open exports", Budget::kNameInBooks,
+                                            "claims of disk space"};
 
 std::optional<std::string> find_held_for_requests(const sim::Holdings& held) {
   for (const char* const name : kOnlyForRequests) {

@@ -73,7 +73,6 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
   moments_ = make_moments(*this);
   recorder_.umpire() = &excuses_;
   excuses_.note_handling();
-  if (scenario.strict) simulation_.ledger().keep_from(NodeId(kFirstClient));
 }
 
 std::uint64_t SimCluster::event_recorded_at(TrueTime time) const {
@@ -140,10 +139,13 @@ void SimCluster::kill_in_disk_call(NodeId node) {
 
 void SimCluster::set_processor_percent(NodeId node, std::uint64_t percent) {
   PLUMB_ASSERT(percent > 0 && percent <= 100);
+  with_slow_processor_.erase(node);
+  if (percent < 100) with_slow_processor_.insert(node);
   simulation_.set_processor(node, percent);
 }
 
 void SimCluster::set_link(NodeId from, NodeId to, const LinkFault& fault) {
+  link_changes_[{from, to}] = now();
   simulation_.set_link(from, to,
                        {.blocked = fault.blocked,
                         .clogged = fault.clogged,
@@ -170,6 +172,8 @@ void SimCluster::set_disk_fault(NodeId node, const DiskFault& fault) {
                         fault.sync_error_ppm == 0 && fault.call_error_ppm == 0 && !fault.full &&
                         !fault.other_program;
   if (!harmless) tormented_.insert(node);
+  with_disk_fault_.erase(node);
+  if (!harmless || fault.slow_percent > 100) with_disk_fault_.insert(node);
   if (fault.reuses_space && limited_.insert(node).second)
     simulation_.set_disk_capacity(node, simulation_.disk(node).reserved());
   if (!fault.reuses_space && limited_.erase(node) != 0) {
@@ -330,6 +334,18 @@ bool SimCluster::may_halt_for_disk(NodeId node, const std::string& reason) const
   const bool lacks_space = reason.find(Error{Errc::kNoSpace, ""}.message()) != std::string::npos;
   return excuses_.excuses(lacks_space ? Excuse::kHaltForSpace : Excuse::kHaltForDiskError, node,
                           excuses_.last_start_of(node));
+}
+
+// Damage may show at any time.
+bool SimCluster::is_healthy(NodeId node) const {
+  return is_up(node) && !simulation_.is_paused(node) && !with_slow_processor_.contains(node) &&
+         !with_disk_fault_.contains(node) && simulation_.bandwidth(node) == 0 &&
+         simulation_.has_own_disk(node) && !has_open_mistake(node) && !disk_was_damaged(node);
+}
+
+bool SimCluster::has_link_changed(NodeId from, NodeId to, TrueTime since) const {
+  const auto last = link_changes_.find({from, to});
+  return last != link_changes_.end() && last->second >= since;
 }
 
 bool SimCluster::is_in_service(NodeId node) {

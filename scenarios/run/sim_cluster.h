@@ -115,11 +115,19 @@ class SimCluster : public Cluster {
   // called again, for a limited time, until it returns true.
   virtual bool save_memory(NodeId /*node*/) { return true; }
 
-  // -- For service_check.h. Whether clients must be served while exactly these nodes are healthy
-  // and reach each other, and the others are down, paused or cut off.
+  // -- For service_check.h.
+  // Whether the system's manual promises service while a quorum is healthy.
+  virtual bool promises_service() const { return false; }
+  // Whether the node runs, counts in quorums, and has no fault of its processor or its disk.
+  virtual bool is_healthy(NodeId node) const;
+  // Whether clients must be served while exactly these nodes are healthy and reach each other.
   virtual bool must_serve(const std::set<NodeId>& healthy) const {
     return 2 * healthy.size() > nodes_.size();
   }
+  // Whether the others may wait for this node when it is slow, as for a leader.
+  virtual bool may_hold_up_others(NodeId /*node*/) const { return true; }
+  // Whether a fault has begun or ended on this link since that time.
+  bool has_link_changed(NodeId from, NodeId to, TrueTime since) const;
 
   // For strict runs: false for a spare, and for a node that joins or has left.
   virtual bool is_in_service(NodeId node);
@@ -238,6 +246,9 @@ class SimCluster : public Cluster {
   bool faults_over_ = false;
   std::set<NodeId> tormented_;
   std::set<NodeId> limited_;
+  std::set<NodeId> with_disk_fault_;
+  std::set<NodeId> with_slow_processor_;
+  std::map<std::pair<NodeId, NodeId>, TrueTime> link_changes_;  // the last of each link
   std::set<NodeId> wiped_;
   std::map<NodeId, std::map<std::uint32_t, sim::DiskState>> old_copies_;  // by fault
   std::map<NodeId, OpenMistake> open_mistakes_;

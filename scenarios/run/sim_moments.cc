@@ -13,6 +13,7 @@
 #include "scenarios/run/holds.h"
 #include "scenarios/run/preemptions.h"
 #include "scenarios/run/sim_cluster.h"
+#include "scenarios/run/windows.h"
 #include "scenarios/spec/subject.h"
 #include "sim/attempts.h"
 
@@ -61,6 +62,13 @@ class SimMoments final : public Moments, private sim::Interceptor {
   ~SimMoments() override { simulation_.set_interceptor(nullptr); }
 
   void await(const Fault& fault, UniqueFunction<void(const Sighting&)> strike) override {
+    if (fault.trigger->holds_task) {
+      return windows_.await(
+          fault, [this, id = fault.id, strike = std::move(strike)](const Sighting& seen) mutable {
+            met_[id].insert(seen.probe);
+            strike(with_peer(seen));
+          });
+    }
     Waiting waiting{*fault.trigger, cluster_.now(), std::move(strike)};
     if (fault.trigger->at_own_node) {
       waiting.node = cluster_.nodes().at(fault.nodes.empty() ? 0 : fault.nodes.front() - 1);
@@ -68,9 +76,12 @@ class SimMoments final : public Moments, private sim::Interceptor {
     }
     waiting_.emplace(fault.id, std::move(waiting));
   }
-  void begin(const Fault& fault) override { active_.push_back(fault); }
+  void begin(const Fault& fault) override {
+    if (!fault.trigger) active_.push_back(fault);  // a stall with a trigger has its task already
+  }
   void end(std::uint32_t fault) override {
     std::erase_if(active_, [fault](const Fault& one) { return one.id == fault; });
+    windows_.end(fault);
     holds_.release_all_of(fault);
   }
   std::vector<std::string> met_by(std::uint32_t fault) const override {
@@ -189,11 +200,14 @@ class SimMoments final : public Moments, private sim::Interceptor {
 
   // The peer is looked up after the event, in which the node may still send something.
   void fire(Waiting waiting, Sighting sighting) {
-    cluster_.at(cluster_.now(), [this, strike = std::move(waiting.strike),
-                                 sighting = std::move(sighting)]() mutable {
-      if (const NodeId peer = peers_[sighting.node]) sighting.peer = peer;
-      strike(sighting);
-    });
+    cluster_.at(cluster_.now(),
+                [this, strike = std::move(waiting.strike),
+                 sighting = std::move(sighting)]() mutable { strike(with_peer(sighting)); });
+  }
+
+  Sighting with_peer(Sighting sighting) {
+    if (const NodeId peer = peers_[sighting.node]) sighting.peer = peer;
+    return sighting;
   }
 
   sim::Hold* hold_parcel(const sim::Parcel& parcel) override {
@@ -242,6 +256,7 @@ class SimMoments final : public Moments, private sim::Interceptor {
   sim::Hold* hold_task(NodeId node, std::string_view point, bool is_marked) override {
     if (!is_store(node)) return nullptr;
     const Occurrence one = count(points_, point);
+    if (sim::Hold* const hold = windows_.meet(node, point, one.number)) return hold;
     for (const Fault& fault : active_) {
       if (fault.kind != FaultKind::kStall || !covers(fault, node, point)) continue;
       if (!picks(fault.id, one, (is_marked ? kMarkedStallPpm : kPortStallPpm) / one.number))
@@ -295,6 +310,7 @@ class SimMoments final : public Moments, private sim::Interceptor {
   KeyedRandom& random_;
   std::size_t stores_;
   Holds holds_;
+  Windows windows_{cluster_, holds_};
   Preemptions preemptions_{random_};
   std::vector<Fault> active_;
   std::map<std::uint32_t, Waiting> waiting_;

@@ -129,9 +129,10 @@ SimRun::SimRun(const RunRequest& request)
   }
   if (RestoreCheck::applies_to(cluster_)) restore_ = std::make_shared<RestoreCheck>(cluster_);
   if (scenario_.reload && !restore_) reload_ = std::make_shared<ReloadCheck>(cluster_);
-  if (scenario_.strict) causes_ = std::make_shared<CauseCheck>(cluster_);
   if (scenario_.strict) rest_ = std::make_shared<RestCheck>(cluster_);
-  if (ServiceCheck::applies_to(scenario_)) service_ = std::make_shared<ServiceCheck>(cluster_);
+  if (ServiceCheck::applies_to(cluster_)) service_ = std::make_shared<ServiceCheck>(cluster_);
+  if (scenario_.strict || cluster_.promises_service())
+    causes_ = std::make_shared<CauseCheck>(cluster_, service_.get());
   simulation.set_after_event([this, details, checks = request.check_invariants](NodeId node) {
     if (details != nullptr) record_node_state(cluster_, node);
     if (checks) damage_.after_event(node);

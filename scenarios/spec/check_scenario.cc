@@ -172,7 +172,8 @@ class FaultCheck {
   }
   Problem trigger() const {
     if (!fault_.trigger) return {};
-    if (!may_be_triggered(fault_.kind)) return "/trigger: " + kind() + " does not support it";
+    if (!may_be_triggered(fault_.kind) && !is_rush(fault_))
+      return "/trigger: " + kind() + " does not support it";
     if (!fault_.stays && !fault_.at_leader && !fault_.insists) return {};
     return R"(/trigger: is not allowed together with "stays", "at_leader" or "insists")";
   }

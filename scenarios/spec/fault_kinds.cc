@@ -303,6 +303,10 @@ bool may_be_triggered(FaultKind kind) {
          kind == kOtherProgram;
 }
 
+bool is_rush(const Fault& fault) {
+  return fault.kind == kStall && fault.trigger && fault.trigger->holds_task;
+}
+
 bool fails_calls(FaultKind kind) {
   return shape_of(kind).evidence == kFailedCall || shape_of(kind).evidence == kComplaint;
 }

@@ -102,6 +102,8 @@ bool may_be_aimed(FaultKind kind);
 bool is_aimed_when_drawn(FaultKind kind);
 // Whether Fault::trigger means something.
 bool may_be_triggered(FaultKind kind);
+// A stall that holds one task, while the clients make few pauses.
+bool is_rush(const Fault& fault);
 // Whether calls fail while it lasts, with EIO or ENOSPC. Fault::await_effect_ms needs that.
 bool fails_calls(FaultKind kind);
 // Whether Fault::insists means something. Who changes members asks until it is done anyhow.

@@ -223,6 +223,8 @@ void fields(V& v, WorkloadSpec& s) {
   v("gives_up", s.gives_up,
     {.doc = "The clients leave stalled connections open to the end, and abandon some locks and "
             "leases."});
+  v("uneven_sizes", s.uneven_sizes,
+    {.doc = "The sizes of keys and values differ by orders of magnitude."});
   v("servers_known", s.servers_known,
     {.doc = "Number of initial nodes in a client's list of servers. Default: all nodes.",
      .low = 1,
@@ -278,6 +280,9 @@ void fields(V& v, Trigger& s) {
      .high = 1'000'000});
   v("at_peer", s.at_peer, {.doc = "Affect the node that it last received from or sent to."});
   v("at_own_node", s.at_own_node, {.doc = "Wait for the first of the fault's nodes alone."});
+  v("holds_task", s.holds_task,
+    {.doc = "Wait for a task at a failpoint, disk call, worker call, sleep or read, and suspend it "
+            "until the fault begins."});
   v("delay_us", s.delay, {.doc = "Time from the probe to the fault.", .high = kTenSecondsUsMax});
 }
 

@@ -134,6 +134,9 @@ struct Trigger {
   // Only the first of the fault's nodes counts. Without a probe, the run picks one that this node
   // has reached lately.
   bool at_own_node = false;
+  // It waits for a task at a mark or a port instead, and holds that task until the fault begins; a
+  // stall holds it to its end. See run/windows.h.
+  bool holds_task = false;
 
   friend bool operator==(const Trigger&, const Trigger&) = default;
 };
@@ -246,6 +249,8 @@ struct WorkloadSpec {
   std::int64_t served_within_ms = 0;
   // A client leaves its stalled connections open to the end, and abandons some locks and leases.
   bool gives_up = false;
+  // Each order of magnitude of a padding is as likely as the next, and keys are padded too.
+  bool uneven_sizes = false;
   // How many initial nodes a client has in its list, and can connect to (workload/reach.h).
   std::optional<Range> servers_known = {};
   std::optional<Range> servers_reached = {};

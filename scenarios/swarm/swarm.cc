@@ -1,6 +1,7 @@
 #include "scenarios/swarm/swarm.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
@@ -16,6 +17,10 @@ namespace {
 constexpr std::uint64_t kMillion = 1'000'000;
 // Most kinds that are on are so lightly, and one now and then dominates its seed.
 constexpr std::uint64_t kWeights[] = {1, 1, 2, 6};
+constexpr std::int64_t kCrowdMax = 12;
+constexpr std::int64_t kManyOperations = 30;
+constexpr std::int64_t kCrowdValueBytesMax = 2'048;  // longer values cost time, and add no race
+constexpr std::uint64_t kFewKindsMax = 4;
 
 std::int64_t between(KeyedRandom& random, const Key& key, Range range) {
   const auto span = static_cast<std::uint64_t>(range.high - range.low) + 1;
@@ -47,6 +52,45 @@ void choose_workloads(std::vector<WorkloadSpec>& workloads, KeyedRandom& random)
   }
   if (chosen.empty() && !workloads.empty()) chosen.push_back(workloads.front());
   workloads = std::move(chosen);
+}
+
+bool has_variety(const Scenario& scenario, const char* change, KeyedRandom& random) {
+  return scenario.swarm &&
+         random.chance(Key("swarm.varies", change), scenario.swarm->variety_ppm.value_or(0));
+}
+
+// One workload gets many clients on its fewest keys, and the others stay only if each seed has
+// them. All clients end earlier, so that the seed costs about as much as another one. A workload
+// for which the scenario allows only one client may depend on that.
+void concentrate_load(std::vector<WorkloadSpec>& workloads, KeyedRandom& random) {
+  std::vector<WorkloadSpec*> shared;
+  for (WorkloadSpec& workload : workloads) {
+    if (workload.clients.high > 1 && workload.on_ppm > 0 &&
+        workload.value_bytes.high <= kCrowdValueBytesMax)
+      shared.push_back(&workload);
+  }
+  if (shared.empty()) return;
+  WorkloadSpec& crowd = *shared[random.below(Key("swarm.crowded_workload"), shared.size())];
+  for (WorkloadSpec& workload : workloads) {
+    if (std::cmp_less(workload.on_ppm, kMillion)) workload.on_ppm = 0;
+    workload.clients = workload.clients.low;
+    if (workload.operations.low >= kManyOperations)
+      workload.operations = workload.operations.low * (&workload == &crowd ? 4 : 3) / 6;
+  }
+  crowd.on_ppm = kMillion;
+  crowd.clients = std::max(crowd.clients.low, std::min(3 * crowd.clients.low, kCrowdMax));
+  crowd.keys = crowd.keys.low;
+}
+
+// Leaves a few of the kinds. Damage that must occur stays.
+void concentrate_faults(std::vector<FaultKind>& kinds, const Swarm& swarm, KeyedRandom& random) {
+  std::uint64_t wanted = random.between(Key("swarm.few_kinds"), 1, kFewKindsMax);
+  std::uint64_t left = kinds.size();
+  std::erase_if(kinds, [&](FaultKind kind) {
+    const bool is_kept = random.below(Key("swarm.kept", name_of(kind)), left--) < wanted;
+    wanted -= is_kept ? 1 : 0;
+    return !is_kept && !(swarm.damage_once && damages(kind));
+  });
 }
 
 // Which kinds are on in this seed: whole families at a time, then one by one.
@@ -91,6 +135,23 @@ void remove_faults(Scenario& drawn) {
   for (WorkloadSpec& workload : drawn.workloads) workload.stall_ppm = 0;
 }
 
+// Short faults that overlap leave no quorum healthy for long, so nothing demands service from one.
+void leave_one_long_fault(Scenario& drawn, KeyedRandom& random) {
+  using enum FaultKind;
+  const auto takes_node_away = [](const Fault& one) {
+    return !one.trigger && !one.stays &&
+           std::ranges::contains(std::array{kKill, kPowerLoss, kPause, kPartition}, one.kind);
+  };
+  const auto found = std::ranges::find_if(drawn.faults, takes_node_away);
+  if (found == drawn.faults.end() || drawn.cluster.nodes.low < 3) return;
+  Fault fault = *found;
+  const auto end_us = static_cast<std::uint64_t>(faults_end(drawn).ns / 1'000);
+  fault.at = microseconds(random.between(Key("swarm.long_fault_at"), end_us / 20, end_us / 3));
+  fault.duration = microseconds(end_us - 1) - fault.at;
+  fault.nodes.resize(1);
+  drawn.faults = {fault};
+}
+
 // A scenario demands an effect of its own faults, and of all kinds if each seed must have them.
 std::vector<FaultKind> kinds_by_chance(const Scenario& drawn, const std::vector<Fault>& own) {
   std::set<FaultKind> kinds(drawn.drawn_kinds.begin(), drawn.drawn_kinds.end());
@@ -132,6 +193,7 @@ std::vector<FaultKind> allowed_kinds(const Scenario& scenario) {
 
 Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
   Scenario drawn = suite_scenario;
+  if (has_variety(drawn, "crowd", random)) concentrate_load(drawn.workloads, random);
   fix_ranges(drawn, random);
   choose_workloads(drawn.workloads, random);
   if (!drawn.swarm) return drawn;
@@ -140,7 +202,12 @@ Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
     drawn.restore = true;
   std::vector<FaultKind> timed = allowed_kinds(drawn);
   std::erase_if(timed, [](FaultKind kind) { return family_of(kind) == FaultFamily::kMoment; });
-  const std::vector<FaultKind> on = kinds_on(timed, *drawn.swarm, random);
+  std::vector<FaultKind> on = kinds_on(timed, *drawn.swarm, random);
+  const bool may_concentrate = std::cmp_less(drawn.swarm->on_ppm, kMillion);
+  if (may_concentrate && has_variety(drawn, "few_kinds", random)) {
+    concentrate_faults(on, *drawn.swarm, random);
+    drawn.swarm->count = suite_scenario.swarm->count.high;
+  }
   std::vector<Fault> faults =
       draw_faults(drawn, weighted(on, random), drawn.swarm->count.low, random);
   faults.insert(faults.end(), drawn.faults.begin(), drawn.faults.end());
@@ -150,6 +217,9 @@ Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
     drawn.faults.push_back(std::move(fault));
   }
   std::sort(drawn.faults.begin(), drawn.faults.end(), by_time);
+  if (may_concentrate && suite_scenario.faults.empty() &&
+      has_variety(drawn, "long_fault", random) && random.chance(Key("swarm.long"), kMillion / 2))
+    leave_one_long_fault(drawn, random);
   if (drawn.strict && suite_scenario.faults.empty() &&
       random.chance(Key("swarm.no_fault"), kMillion / 8))
     remove_faults(drawn);

@@ -10,6 +10,9 @@
 namespace plumbline::scenarios {
 namespace {
 
+constexpr std::int64_t kWindowsMax = 24;
+constexpr std::int64_t kRushUsMin = 60'000;  // the clients must notice it, and be answered
+
 // Times are in microseconds, as in a scenario file.
 class MomentDraw {
  public:
@@ -28,6 +31,7 @@ class MomentDraw {
       if (allows({kind})) triggered_.push_back(kind);
     }
     if (allows({kStall, kPause, kSlowProcessor})) lasting_.push_back(kStall);
+    if (allows({kStall, kPause, kSlowProcessor})) rushes_.push_back(kStall);
     if (allows({kLateMessage, kDelay, kSlowLink, kOneWayDelay})) lasting_.push_back(kLateMessage);
     if (allows({kLateDuplicate, kDuplicate})) lasting_.push_back(kLateDuplicate);
     if (allows({kLostAnswer})) lasting_.push_back(kLostAnswer);
@@ -36,6 +40,11 @@ class MomentDraw {
                    std::ranges::none_of(scenario.faults, [](const Fault& one) {
                      return family_of(one.kind) == FaultFamily::kOperator;
                    });
+    for (const FaultKind kind : {kPowerLoss, kPowerLoss, kPowerLoss, kPowerLossAll, kKill,
+                                 kResetConnections, kResetConnections, kPartition}) {
+      if (allows({kind}) && (may_restart_ || !shape_of(kind).has(FaultShape::kTakesDown)))
+        strikes_.push_back(kind);
+    }
     for (const Fault& fault : scenario.faults) id_ = std::max(id_, fault.id);
   }
 
@@ -46,7 +55,7 @@ class MomentDraw {
       if (!lasting_.empty() && (triggered_.empty() || one_in("lasts", 2))) {
         faults.push_back(draw_lasting(one_of("kind", lasting_)));
       } else if (!triggered_.empty()) {
-        faults.push_back(draw_triggered());
+        faults.push_back(draw_triggered(one_of("kind", triggered_)));
       }
     }
     if (has_extra("loses_answers")) faults.push_back(draw_lasting(FaultKind::kLostAnswer));
@@ -54,6 +63,8 @@ class MomentDraw {
     if (has_variety("fails_calls") && may_restart_) faults.push_back(draw_failing_calls());
     // A second one turns on further marks, so that two unusual paths meet.
     if (has_variety("more_paths")) faults.push_back(draw_lasting(FaultKind::kUnusualPath));
+    if (has_variety("windows")) add_windows(faults, strikes_);
+    if (has_variety("rushes")) add_windows(faults, rushes_);
     return faults;
   }
 
@@ -119,8 +130,27 @@ class MomentDraw {
     return {2, 6, 20};
   }
 
-  Fault draw_triggered() {
-    Fault fault{.id = ++id_, .kind = one_of("kind", triggered_)};
+  // Each fault has other windows, and many of them never open. The faults are short, so that the
+  // store gets on with its work between them.
+  void add_windows(std::vector<Fault>& faults, const std::vector<FaultKind>& kinds) {
+    const std::int64_t next = i_ + kWindowsMax + 1;
+    std::int64_t left = kinds.empty() ? 0 : between("count", {kWindowsMax / 3, kWindowsMax});
+    for (++i_; left > 0; --left, ++i_) {
+      Fault& fault = faults.emplace_back(draw_triggered(one_of("kind", kinds)));
+      fault.trigger->holds_task = true;
+      fault.trigger->reached_max = 0;
+      if (fault.kind == FaultKind::kStall) {
+        fault.trigger = {.holds_task = true};
+        fault.duration = microseconds(between("hold", {kRushUsMin, kRushUsMin + 2 * timeout_}));
+        fault.amount = fault.duration.ns / 1'000;
+      }
+      fault.duration = std::min(fault.duration, microseconds(std::min(3 * timeout_, end_ / 6)));
+    }
+    i_ = next;
+  }
+
+  Fault draw_triggered(FaultKind kind) {
+    Fault fault{.id = ++id_, .kind = kind};
     const FaultShape& shape = shape_of(fault.kind);
     fault.at = microseconds(draw_arming());
     if (shape.lasts != Lasts::kInstant) {
@@ -162,6 +192,8 @@ class MomentDraw {
   std::int64_t end_;
   std::int64_t timeout_;
   std::vector<FaultKind> triggered_;  // a kind that appears twice is twice as likely
+  std::vector<FaultKind> strikes_;    // likewise, for windows
+  std::vector<FaultKind> rushes_;
   std::vector<FaultKind> lasting_ = {FaultKind::kUnusualPath};
   bool may_restart_ = false;
   std::uint32_t id_ = 0;

@@ -40,6 +40,8 @@ constexpr RaftSize kRaftSizes[] = {
 // A replica compares its free space with its reserve whenever a segment begins.
 constexpr Range kSegmentKibOnFullDisk = {12, 24};
 constexpr Range kStallPpmOfQuitters = {5'000, 40'000};
+constexpr std::int64_t kUnevenFactor = 5;
+constexpr std::int64_t kUnevenBytesMax = 8'192;
 
 bool may_end_a_node(const Fault& fault) {
   return fault.stays || may_cost_the_node(fault.kind) ||
@@ -94,6 +96,16 @@ class Variety {
       workload.stall_ppm = draw_size("stall_ppm", kStallPpmOfQuitters);
   }
 
+  // The mean size of a value stays about the same.
+  void vary_sizes(Scenario& drawn) {
+    if (!is_on("uneven_sizes")) return;
+    for (WorkloadSpec& workload : drawn.workloads) {
+      workload.uneven_sizes = true;
+      const std::int64_t most = workload.value_bytes.low;
+      workload.value_bytes = std::max(most, std::min(kUnevenFactor * most, kUnevenBytesMax));
+    }
+  }
+
   void vary_threads(Scenario& drawn) {
     const std::string name = "connection_threads";
     if (!drawn.network.connection_threads && is_on(name))
@@ -130,6 +142,7 @@ void add_variety(Scenario& drawn, const System& system, std::int64_t ppm, KeyedR
   if (system.has_raft_settings) variety.vary_raft(drawn);
   variety.vary_servers(drawn, system);
   variety.vary_patience(drawn);
+  variety.vary_sizes(drawn);
   variety.vary_threads(drawn);
 }
 

@@ -13,6 +13,7 @@ namespace plumbline::scenarios {
 //   size makes it reach the code for a full cache or a second page.
 // - The clients of a workload know, or can reach, only a few servers.
 // - The clients of one workload give up, stay alive, and release nothing.
+// - The sizes of keys and values differ by orders of magnitude.
 //
 // REQUIRES: the scenario is drawn.
 void add_variety(Scenario& drawn, const System& system, std::int64_t ppm, KeyedRandom& random);

@@ -28,6 +28,7 @@ namespace scenarios {
 
 class SimCluster;
 struct Reasons;
+struct Refused;
 
 // REQUIRES: the node is among the servers.
 const Address& address_of(NodeId node, const std::vector<Server>& servers);
@@ -147,6 +148,8 @@ struct Allowance {
   // It covers missing answers and true outages, but makes no reason of a refusal true.
   bool only_outages = false;
   std::vector<Why> reasons = {};  // if there are any: the request has failed with one of them
+  // Whether the circumstances of this request allow it (scenarios/run/reasons.h). Absent: all do.
+  std::function<bool(const Refused&)> covers = {};
 };
 
 // Work that a node does by itself when a condition holds. The functions get a node that is up and

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/base/hash.h"
+#include "scenarios/spec/fault_kinds.h"
 #include "scenarios/workload/timetable.h"
 
 namespace plumbline::scenarios {
@@ -16,6 +18,9 @@ constexpr int kOperationsInPeace = 3;
 constexpr Duration kPauseInPeaceMax = seconds(1);
 constexpr Duration kDrawFor = seconds(1);
 constexpr std::int64_t kValuesPerClient = 1'000'000;
+constexpr std::uint64_t kKeyPaddingMax = 100;
+constexpr Duration kPollRush = milliseconds(30);
+constexpr int kOperationsInRush = 3;
 
 }  // namespace
 
@@ -30,12 +35,36 @@ Key ClientLoop::key_for(const char* purpose, std::uint64_t n) const {
 }
 
 std::string ClientLoop::key_name(std::uint64_t number) const {
-  return context_.slot.key_prefix + std::to_string(number);
+  // The padding sorts before each digit, so the keys keep their order.
+  const Padding padding{context_.slot.spec.uneven_sizes ? kKeyPaddingMax : 0, true};
+  return context_.slot.key_prefix + std::to_string(number) +
+         std::string(padding.size_for(number), '-');
 }
 
-std::string ClientLoop::pick_key(std::uint64_t n) {
+std::uint64_t ClientLoop::draw_key(std::uint64_t n) {
   const auto keys = static_cast<std::uint64_t>(context_.slot.spec.keys.low);
-  return key_name(1 + context_.random.below(key_for("workload.key", n), keys));
+  const std::uint64_t drawn = context_.random.below(key_for("workload.key", n), keys);
+  Stages& stages = context_.recorder.stages();
+  if (stages.rushes == 0) return stages.last_key = drawn;
+  return mix(static_cast<std::uint64_t>(unique_value(n))) % 4 == 0 ? drawn : stages.last_key % keys;
+}
+
+// A rush only moves operations forward. The time that it saves is added to the next pause, so that
+// the client stays busy until the faults end.
+void ClientLoop::pause_until(Yield& yield, Instant& until, Duration own) {
+  World& world = context_.world;
+  if (std::ranges::none_of(context_.scenario.faults, is_rush))
+    return world.tasks.sleep_until(yield, until);
+  const Instant usual = world.clock.now() + own;
+  do {
+    if (context_.faults_over) until = std::min(until, usual);
+    world.tasks.sleep_until(yield, std::min(until, world.clock.now() + kPollRush));
+    if (context_.recorder.stages().rushes == 0) {
+      rushed_ = 0;
+    } else if (++rushed_ <= kOperationsInRush) {
+      return;
+    }
+  } while (world.clock.now() < until);
 }
 
 std::int64_t ClientLoop::unique_value(std::uint64_t n) const {
@@ -90,15 +119,17 @@ void ClientLoop::run(Yield& yield, Pace pace) {
       await_listed_time(yield, context_, *times->take(*listed));
       // Pace::kSchedule counts the pauses of the operations that are left out.
       while (slot.next_operation < *listed) next = next + draw_pause(slot.next_operation++);
+      if (pace == Pace::kAfterAnswer) next = world.clock.now();
     }
     // Counted before it is done: a client that dies in the middle does not do it again under the
     // same number.
     const std::uint64_t n = slot.next_operation++;
-    next = (pace == Pace::kSchedule ? next : world.clock.now()) + draw_pause(n);
+    const Duration pause = draw_pause(n);
+    next = (pace == Pace::kSchedule ? next : std::max(next, world.clock.now())) + pause;
     // The quiet time is for the system's recovery, so a client must not spend it on pauses.
     if (context_.faults_over && context_.scenario.strict)
       next = std::min(next, world.clock.now() + kPauseInPeaceMax);
-    world.tasks.sleep_until(yield, next);
+    pause_until(yield, next, pause);
     run_operation(yield, n);
   }
   while (!context_.faults_over) {

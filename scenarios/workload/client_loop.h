@@ -33,7 +33,9 @@ class ClientLoop : public Node {
 
   // For a random decision about operation `n`.
   Key key_for(const char* purpose, std::uint64_t n) const;
-  std::string pick_key(std::uint64_t n);
+  // The number of a key, counted from 0. In a rush, mostly the one that a client used last before.
+  std::uint64_t draw_key(std::uint64_t n);
+  std::string pick_key(std::uint64_t n) { return key_name(1 + draw_key(n)); }
   std::string key_name(std::uint64_t number) const;
   // Unique over the run: client and operation number.
   std::int64_t unique_value(std::uint64_t n) const;
@@ -45,10 +47,12 @@ class ClientLoop : public Node {
 
  private:
   void run(Yield& yield, Pace pace);
+  void pause_until(Yield& yield, Instant& until, Duration own);
   void run_operation(Yield& yield, std::uint64_t n);
   void run_last_round(Yield& yield);
 
   bool has_started_in_peace_ = context_.faults_over;
+  int rushed_ = 0;                                    // operations in the present rush
   std::map<std::uint64_t, std::uint64_t> originals_;  // of the operations that repeat choices
 };
 

@@ -10,6 +10,7 @@
 #include "nodes/base/keyed_random.h"
 #include "nodes/client/server.h"
 #include "nodes/world/world.h"
+#include "scenarios/client/padding.h"
 #include "scenarios/client/recorder.h"
 #include "scenarios/spec/scenario.h"
 
@@ -26,6 +27,11 @@ struct ClientSlot {
   std::uint64_t next_operation = 0;
   std::map<std::string, std::int64_t> last_seen;  // by key: what a compare-and-swap expects
   bool done = false;
+  std::string awaited = {};  // for reports: what it polls for, such as "the removal of tombstones"
+
+  Padding padding() const {
+    return {static_cast<std::uint64_t>(spec.value_bytes.low), spec.uneven_sizes};
+  }
 };
 // Those of a drawn scenario, in the order of its workloads.
 std::vector<ClientSlot> client_slots(const Scenario& scenario);

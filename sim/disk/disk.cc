@@ -126,6 +126,7 @@ bool SimDisk::begin(Yield& yield, const Subject& subject, const Key& key, std::u
   if (machine_.runtime->ending()) return false;
   const Duration usual = usual_latency(subject, key);
   const Duration time = slowed(usual);
+  count_for_interruption(subject.call, key);
   const std::optional<CrashKind> crash = machine_.take_crash_in_disk_call();
   if (!yield.can_suspend()) {
     machine_.charged = machine_.charged + time;
@@ -191,6 +192,10 @@ bool SimDisk::full_for_names() const { return machine_.disk_faults.full; }
 // fails with a chance in proportion to 1 / n. A call, its path without numbers, and the call before
 // it stand for a place in the code.
 bool SimDisk::fails_here(const Key& key, const char* call, std::uint64_t path) {
+  if (failing_call_ && *failing_call_ == key.hash()) {
+    tell(disk_records::kCallFailed, path, engine_.trace.name(call));
+    return true;
+  }
   if (machine_.disk_faults.call_error_ppm == 0) return false;
   std::uint64_t own = hash_name(call);
   for (const char c : engine_.trace.word_of(path)) {
@@ -307,8 +312,8 @@ Status SimDisk::names_call(Yield& yield, Call call, const char* name, std::strin
   const Key key = key_of(subject);
   const auto reach = [&effect](std::uint64_t) { static_cast<void>(effect()); };
   if (!begin(yield, subject, key, 1, reach)) return Errc::kCrashed;
-  if (machine_.disk_faults.call_error_ppm != 0 && fails_here(key, name, engine_.trace.name(path)))
-    return Errc::kIo;
+  const bool may_fail = failing_call_ || machine_.disk_faults.call_error_ppm != 0;
+  if (may_fail && fails_here(key, name, engine_.trace.name(path))) return Errc::kIo;
   return effect();
 }
 

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "sim/attempts.h"
 #include "sim/disk/damage.h"
 #include "sim/disk/disk_state.h"
+#include "sim/disk/interruption.h"
 #include "sim/engine.h"
 
 namespace plumbline::sim {
@@ -45,6 +47,7 @@ class SimDisk final : public Disk {
  private:
   friend class FileSystem;
   friend class SimFile;
+  friend std::shared_ptr<Interruption> draw_interruption(Disk& disk);
   enum class Call { kRead, kWrite, kSync };
 
   // What a call is about; makes the keys of its decisions.
@@ -77,6 +80,7 @@ class SimDisk final : public Disk {
   template <class Effect>
   Status names_call(Yield& yield, Call call, const char* name, std::string_view path,
                     Effect effect);
+  void count_for_interruption(Call call, const Key& key);
   bool fails_here(const Key& key, const char* call, std::uint64_t path);
   bool full(const Inode& file, std::uint64_t end) const;
   bool full_for_names() const;
@@ -111,6 +115,8 @@ class SimDisk final : public Disk {
   std::vector<InFlight*> in_flight_;
   Attempts attempts_;
   std::uint64_t last_call_ = 0;
+  std::shared_ptr<Interruption> interruption_;
+  std::optional<std::uint64_t> failing_call_;  // the hash of its key
 };
 
 // The power of `machine` goes: unsynced bytes and names survive in part, by keyed decisions.

@@ -217,7 +217,10 @@ void DiskState::sync_directory(std::string_view path, std::uint64_t up_to) {
       return lies_in(change.removed, directory) || lies_in(change.added, directory);
     });
   };
-  const std::vector<NameChange> changes = pending_with_present_paths();
+  // Thousands may be pending in directories that nothing syncs, so they are copied only if need be.
+  const bool has_moves = std::ranges::any_of(pending_, moves_directory);
+  const auto renamed = has_moves ? pending_with_present_paths() : std::vector<NameChange>();
+  const std::vector<NameChange>& changes = has_moves ? renamed : pending_;
   for (std::size_t known = 0; known != directories.size();) {
     known = directories.size();
     for (const NameChange& change : changes) {
@@ -227,14 +230,11 @@ void DiskState::sync_directory(std::string_view path, std::uint64_t up_to) {
       directories.emplace(parent_of(change.added));
     }
   }
-  std::size_t index = 0;
-  for (const NameChange& change : changes) {
-    if (change.number <= up_to && touches(change)) {
-      apply_early(index);
-    } else {
-      ++index;
-    }
+  std::vector<std::size_t> synced;  // each index counts only the earlier changes that stay pending
+  for (std::size_t i = 0; i < changes.size(); ++i) {
+    if (changes[i].number <= up_to && touches(changes[i])) synced.push_back(i - synced.size());
   }
+  for (const std::size_t index : synced) apply_early(index);
 }
 
 void DiskState::sync_all_names() {

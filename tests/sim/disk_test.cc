@@ -2,10 +2,12 @@
 #include <rapidcheck/gtest.h>
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
 #include "sim/disk/disk_state.h"
+#include "sim/disk/interruption.h"
 #include "tests/sim/one_disk.h"
 #include "tests/sim/script_node.h"
 
@@ -495,6 +497,31 @@ TEST(CrashInDiskCall, InsideACallThatCannotWaitTheImageFreezes) {
     EXPECT_EQ(errors, (std::vector<Errc>(3, Errc::kCrashed)));
     EXPECT_FALSE(simulation.is_up(kOne));
   }
+}
+
+TEST(Interruption, StrikesTheDrawnCallOnceInEachWay) {
+  std::set<std::optional<CrashKind>> ways;
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    OneDisk one(seed);
+    const auto planned = draw_interruption(one.disk());
+    const auto make = [&](std::uint64_t n) {
+      return one.disk().make_directory(one.never(), std::to_string(n));
+    };
+    const std::uint64_t at = planned->calls_before;
+    for (std::uint64_t n = 0; n < at; ++n) {
+      ASSERT_TRUE(make(n).ok());
+      if (planned->crash) ASSERT_TRUE(one.disk().list(one.never(), "").ok());
+    }
+    planned->is_armed = false;
+    EXPECT_TRUE(make(at).ok());
+    planned->is_armed = true;
+    EXPECT_FALSE(planned->has_struck);
+    EXPECT_EQ(make(at + 1).error().code, planned->crash ? Errc::kCrashed : Errc::kIo);
+    EXPECT_TRUE(planned->has_struck);
+    EXPECT_EQ(make(at + 2).ok(), !planned->crash);
+    ways.insert(planned->crash);
+  }
+  EXPECT_EQ(ways.size(), 3U);
 }
 
 TEST(DiskTime, CallsThatCannotWaitAreChargedAfterwards) {

@@ -115,8 +115,10 @@ Result<Response> Service::put_record(Yield& yield, const Request& request) {
   const auto last = ring::decode_record(row->value);
   const bool restores = ring::parameter_of(request, "restore") == "true";
   const bool follows = last && last->ring == next->ring && last->epoch + 1 == next->epoch;
-  // An empty node may have founded another ring since the record was lost.
-  const bool displaces = restores && last && last->ring != next->ring;
+  // An empty node may have founded another ring since the record was lost, or this one again from
+  // its backup. The discovery may also have returned with old data.
+  const bool displaces =
+      restores && last && (last->ring != next->ring || last->epoch < next->epoch);
   if (!(row->revision == 0 ? restores || next->epoch == 1 : follows || displaces)) {
     return Error{Errc::kExists, "the record does not follow epoch " +
                                     std::to_string(last ? last->epoch : 0) + " of the stored ring"};

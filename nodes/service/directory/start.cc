@@ -83,9 +83,11 @@ Identity last_identity(const Contents& found, const Owner& wanted) {
 
 }  // namespace
 
-// An operator may have mounted a volume at the store or at its cache before the first start.
+// An operator may have mounted a volume at the store or at its cache before the first start. The
+// file `origin` is the first that a store writes, and counts only when it has that name.
 bool is_data(const std::string& name) {
-  return name != "lost+found" && name != "cache" && !name.starts_with(kIdentityFile);
+  return name != "lost+found" && name != "cache" && name != "origin.new" &&
+         !name.starts_with(kIdentityFile);
 }
 
 Result<Contents> read_contents(const Place& place) {

@@ -215,9 +215,10 @@ Status finish_recovery(Yield& yield, Disk& disk) {
   Status done = disk.sync_directory(yield, "");
   if (done) done = end_renewal(yield, disk);
   if (done) done = set_replica(yield, disk, {}, /*ends_return=*/true);
-  wire::OriginFile origin = replica::read_origin_file(yield, disk);
-  replica::begin_on_purpose(origin);
-  if (done) done = replica::write_origin_file(yield, disk, origin);
+  Result<wire::OriginFile> origin = replica::load_origin_file(yield, disk);
+  if (!origin) return origin.error();
+  replica::begin_on_purpose(*origin);
+  if (done) done = replica::write_origin_file(yield, disk, *origin);
   if (done) done = set_aside(yield, disk, replica::Replica::kLogDirectory);
   return done
              ? rename_folder(yield, disk, directory::kRecoveredLog, replica::Replica::kLogDirectory)

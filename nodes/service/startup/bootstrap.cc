@@ -88,6 +88,9 @@ Status join_or_wait(Plan& plan, Host& host, Yield& yield, const Host::Outside& o
   const Attempt rule_out_cluster = make_attempt(plan, outside, Aim::kRuleOutCluster);
   const auto attempt = [&](Yield& own, World& world) -> Status {
     const std::optional<directory::Contents> found = host.read_directory();
+    // The directory has had no node, and `plumbd init` names one first. So a read has failed.
+    if (found && found->has_data && !found->is_unfinished && !found->owner().node)
+      return Error{Errc::kRefused, "it cannot read its data directory; check the disk"};
     if (take_owner(plan, found)) return {};
     Status done = Error{Errc::kRefused, "another process has its data directory"};
     if (found)

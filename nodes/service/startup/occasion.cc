@@ -36,13 +36,16 @@ Result<std::uint64_t> hash_backup(machine::Snapshot& backup) {
 
 class Preparation {
  public:
-  Preparation(World& world, const replica::ReplicaOptions& options, const Occasion& occasion)
-      : world_(world), options_(options), occasion_(occasion) {}
+  Preparation(World& world, const replica::ReplicaOptions& options, const Occasion& occasion,
+              wire::OriginFile found)
+      : world_(world), options_(options), occasion_(occasion), found_(std::move(found)) {}
 
   Result<wire::OriginFile> run() {
     const auto past = replica::read_member_file(Yield::never(), world_.disk);
     is_returning_ = past && past->value_or(witness::Past()).stage != witness::Past::Stage::kMember;
-    is_empty_ = !is_returning_ && replica::check_has_no_log(world_.disk);
+    const Status has_no_log = replica::check_has_no_log(world_.disk);
+    if (!has_no_log && has_no_log.error().code != Errc::kInvalid) return has_no_log.error();
+    is_empty_ = !is_returning_ && has_no_log.ok();
     // The log is the last thing that a restore writes.
     if (!is_empty_) file_.clear_is_restoring();
     Status done = occasion_.backup != nullptr ? restore_once() : Status();
@@ -189,7 +192,7 @@ class Preparation {
   World& world_;
   const replica::ReplicaOptions& options_;
   const Occasion& occasion_;
-  const wire::OriginFile found_ = replica::read_origin_file(Yield::never(), world_.disk);
+  const wire::OriginFile found_;
   wire::OriginFile file_ = found_;
   Bytes saved_ = file_.SerializeAsString();
   bool is_returning_ = false;
@@ -238,7 +241,9 @@ Callers listen_for_callers(Yield& yield, World& world, const replica::ReplicaOpt
 
 Result<wire::OriginFile> prepare_start(World& world, const replica::ReplicaOptions& options,
                                        const Occasion& occasion) {
-  return Preparation(world, options, occasion).run();
+  // Without that file, a leftover flag would act again, and half a restore would count as data.
+  const Result<wire::OriginFile> found = replica::load_origin_file(Yield::never(), world.disk);
+  return found ? Preparation(world, options, occasion, *found).run() : found;
 }
 
 }  // namespace plumbline::startup

@@ -49,7 +49,7 @@ bool ControllerLoop::draw_read(std::uint64_t n) {
 }
 
 std::int64_t ControllerLoop::padded_value(std::uint64_t n) const {
-  return with_padding(unique_value(n), context_.slot.spec.value_bytes.low);
+  return with_padding(unique_value(n), context_.slot.padding());
 }
 
 void ControllerLoop::wait_for_caches(Yield& yield) { sleep(yield, kCachesCatchUp); }

@@ -47,7 +47,7 @@ class AuditedCluster : public RaftCluster {
   void after_event(NodeId node) override {
     RaftCluster::after_event(node);
     const bool is_store = node && node.value <= nodes().size();
-    if (audit_ && is_store && replica_on(node) != nullptr) audit_->observe(node);
+    if (audit_ && is_store && replica_on(node) != nullptr) audit_->observe(node, *replica_on(node));
   }
 
   void at_end() override {

@@ -25,9 +25,9 @@ std::string compressed_file(const std::string& text) {
 
 }  // namespace
 
-std::int64_t with_padding(std::int64_t unique, std::int64_t bytes_max) {
-  const auto drawn = static_cast<std::int64_t>(mix(static_cast<std::uint64_t>(unique)) >> 1);
-  return unique + drawn % (bytes_max + 1) * kPaddingUnit;
+std::int64_t with_padding(std::int64_t unique, Padding padding) {
+  const std::uint64_t size = padding.size_for(mix(static_cast<std::uint64_t>(unique)) >> 1);
+  return unique + static_cast<std::int64_t>(size) * kPaddingUnit;
 }
 
 cache::Value encode_number(std::int64_t number) {

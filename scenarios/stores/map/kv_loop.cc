@@ -18,7 +18,6 @@ client::Options client_options(const ClientContext& context, bool session) {
 KvLoop::KvLoop(ClientContext context, bool session)
     : ClientLoop(context, Pace::kAfterAnswer),
       client_(context.world, client_options(context, session), context.recorder, context.slot.id,
-              milliseconds(context.slot.spec.timeout_ms),
-              static_cast<std::uint64_t>(context.slot.spec.value_bytes.low)) {}
+              milliseconds(context.slot.spec.timeout_ms), context.slot.padding()) {}
 
 }  // namespace plumbline::scenarios

@@ -268,8 +268,10 @@ class OwnKeysClient : public ChoosingLoop {
     ClientRequest request = command_request(kind, key.name, session_.id, number);
     wire::Command& command = *request.mutable_command();
     command.set_version(1 + static_cast<std::uint32_t>(below(2)));
-    const auto padding = static_cast<std::uint64_t>(context_.slot.spec.value_bytes.low);
-    if (below(6) != 0) command.set_value(std::to_string(number) + Bytes(below(padding + 1), '.'));
+    if (below(6) != 0) {
+      const std::uint64_t padding = context_.slot.padding().size_for(below(UINT64_MAX));
+      command.set_value(std::to_string(number) + Bytes(padding, '.'));
+    }
     const std::vector<MaybeValue> guesses = {key.newest(), key.newest(), std::nullopt, "",
                                              key.newest().value_or("") + "."};
     if (const MaybeValue& guess = guesses[below(guesses.size())]) command.set_expected(*guess);

@@ -282,18 +282,22 @@ void PartitionCluster::start(NodeId node) {
   resumes_ = true;
 }
 
-// A majority of the nodes need not include the majority of each partition.
+// A majority of the nodes need not include the majority of each partition. All changes but a move
+// may stop their partitions until each replica has answered.
 bool PartitionCluster::must_serve(const std::set<NodeId>& healthy) const {
   if (!RaftCluster::must_serve(healthy) || node_on(*healthy.begin()) == nullptr) return false;
   const placement::Registry& registry = node_on(*healthy.begin())->registry();
-  const auto is_healthy = [&](const mkv::Replica& one) {
-    return healthy.contains(NodeId(one.node())) && has_its_disk(one);
+  const auto is_served = [&](const auto& one) {
+    return has_quorum(GroupId(one.second.shape().group()), healthy);
   };
-  for (const auto& [first_key, one] : registry.placements()) {
-    const auto running = std::count_if(one.replicas().begin(), one.replicas().end(), is_healthy);
-    if (one.shape().id() == 0 || 2 * running <= one.replicas_size()) return false;
-  }
-  return registry.state().jobs().empty();
+  const auto is_move = [](const mkv::Job& job) { return job.kind() == mkv::Job::MOVE; };
+  return std::ranges::all_of(registry.placements(), is_served) &&
+         std::ranges::all_of(registry.state().jobs(), is_move);
+}
+
+// Such a write waits for each replica that keeps up.
+bool PartitionCluster::may_hold_up_others(NodeId node) const {
+  return policy_of(scenario()) == mkv::TWO_PHASE || RaftCluster::may_hold_up_others(node);
 }
 
 const partition::Node* PartitionCluster::node_on(NodeId node) const {

@@ -47,6 +47,7 @@ class PartitionCluster : public RaftCluster {
  protected:
   std::string operator_token() const override;
   bool must_serve(const std::set<NodeId>& healthy) const override;
+  bool may_hold_up_others(NodeId node) const override;
   bool can_afford(FaultKind kind, NodeId node) const override;
   sim::DiskState sibling_disk(NodeId node, std::uint64_t seed) override;
 

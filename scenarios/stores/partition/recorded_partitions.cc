@@ -38,7 +38,7 @@ RecordedPartitions::RecordedPartitions(const ClientContext& context)
       timeout_(milliseconds(context.slot.spec.timeout_ms)),
       ttl_seconds_(context.scenario.options.contains("ttl_s") ? context.scenario.option("ttl_s")
                                                               : 0),
-      numbers_(static_cast<std::uint64_t>(context.slot.spec.value_bytes.low)) {}
+      numbers_(context.slot.padding()) {}
 
 Instant RecordedPartitions::deadline() const { return world_.clock.now() + timeout_; }
 

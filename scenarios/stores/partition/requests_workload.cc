@@ -142,7 +142,10 @@ class RequestsClient final : public ChoosingLoop {
     Bytes object = "{";
     for (std::size_t left = below(3); left > 0; --left) object += pick(kJsonMembers) + Bytes(",");
     const auto most = static_cast<std::size_t>(context_.slot.spec.value_bytes.low) / count;
-    object += R"("by":")" + name_ + Bytes(most - below(most / 4 + 1), '.') + '"';
+    const Padding padding = context_.slot.padding();
+    const std::size_t size =
+        padding.is_uneven ? padding.size_for(below(UINT64_MAX)) : most - below(most / 4 + 1);
+    object += R"("by":")" + name_ + Bytes(size, '.') + '"';
     return object + (one_in(3) ? Bytes(",") + pick(kJsonMembers) : "") + "}";
   }
 

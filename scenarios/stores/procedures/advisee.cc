@@ -33,6 +33,7 @@ bool Advisee::settle() {
   for (int round = 0; round < kActionsMax && !judge.has_objected(); ++round) {
     for (const TrueTime end = console_.now() + kPatience; console_.now() < end;) {
       const bool was_whole = overview.is_whole();
+      if (was_whole) site_.spare_commands();
       console_.sleep(seconds(1));
       overview = console_.status();
       if (!was_whole || !overview.is_whole()) continue;
@@ -57,7 +58,8 @@ bool Advisee::settle() {
     if (!follow_one(/*accepts_loss=*/false) && round > 1) follow_one(/*accepts_loss=*/true);
     if (overview.is_whole() && round == 0) console_.sleep(kPatience);
   }
-  if (hands_.has_destroyed_all() && !overview.exits_with_0 && overview.diagnosis.store == 0)
+  if (hands_.has_destroyed_all() && !hands_.is_deploying() && !overview.exits_with_0 &&
+      overview.diagnosis.store == 0)
     return false;
   std::string left;
   for (const diagnosis::Finding& one : overview.diagnosis.findings)
@@ -91,7 +93,8 @@ void Advisee::verify(const Overview& overview) {
 void Advisee::read_logs(const Overview& overview) {
   if (site_.discovery != nullptr) site_.start(*site_.discovery);
   for (Machine* const one : site_.in_service()) {
-    if (has_exited(site_, *one) && one->advice) {
+    // A node keeps waiting beside an interrupted `plumbd init`.
+    if (one->advice && (has_exited(site_, *one) || one->advice->action == Action::kRepeatInit)) {
       carry_out(Advice(*one->advice), one);
     } else if (overview.diagnosis.store == 0 || !overview.diagnosis.has_member) {
       site_.start(*one);  // `status` reaches no member
@@ -177,8 +180,7 @@ bool Advisee::start_listed(const Machine& waiting) {
 bool Advisee::carry_out_at(Machine* machine, const Advice& advice) {
   switch (advice.action) {
     case Action::kReachPeers:
-    case Action::kMeetOrConfirm:
-    case Action::kInit: return false;  // read_logs() starts the members
+    case Action::kMeetOrConfirm: return false;  // read_logs() starts the members
     case Action::kStopCreating:
       for (Machine* const one : site_.in_service()) {
         if (one->unit.peers.size() != 1) continue;
@@ -218,15 +220,14 @@ bool Advisee::carry_out_at(Machine* machine, const Advice& advice) {
     case Action::kStartEmpty: site_.empty(*machine); break;
     case Action::kDropFlag:
     case Action::kStopFormer: hands_.take_back_flags(*machine); break;
+    case Action::kRepeatRestore: site_.empty(*machine); [[fallthrough]];
     case Action::kRepeatInit:
-    case Action::kRepeatRestore:
-      site_.empty(*machine);
+    case Action::kInit:
+      if (advice.action == Action::kInit && !hands_.has_only_backup()) return false;
+      site_.stop(*machine);
       hands_.restore(*machine);
       return true;
-    case Action::kRestoreAll:
-      for (Machine* const one : site_.in_service()) site_.empty(*one);
-      for (Machine* const one : site_.in_service()) hands_.restore(*one);
-      return true;
+    case Action::kRestoreAll: hands_.restore_all(); return true;
     case Action::kNameAddresses:
       for (Machine* const one : site_.in_service()) {
         if (one->unit.peers.contains(advice.node))
@@ -235,7 +236,7 @@ bool Advisee::carry_out_at(Machine* machine, const Advice& advice) {
       }
       return true;
     default:
-      for (const Machine& one : site_.machines) {
+      for (Machine& one : site_.machines) {
         if (one.node == advice.node && !one.is_staging) site_.stop(one);
       }
   }

@@ -108,17 +108,21 @@ void Console::control(const Machine& machine, const char* method,
             std::string(method) + " ends: " + (reply.status.ok() ? "done" : reply.status.message));
 }
 
-bool Console::remove(NodeId node) {
+bool Console::remove(NodeId node, bool is_forced) {
   const Machine* const best = status().best;
   if (best == nullptr) return false;
-  if (site.kind.is_ring())
-    return ask(*best, {"DELETE", "/members/" + std::to_string(node.value)}).status == 200;
+  if (site.kind.is_ring()) {
+    const std::string path = "/members/" + std::to_string(node.value);
+    return ask(*best, {"DELETE", path, is_forced ? "force=true" : ""}).status == 200;
+  }
   mkv::DrainRequest drain;
   drain.set_node(node.value);
   drain.set_accept_loss(true);
+  drain.set_force(is_forced);
   if (site.kind.has_partitions()) control(*best, "Drain", drain);
   const wire::Members members = ask_status(*best).value_or(wire::Status()).members();
   client::MemberChanges request;
+  request.force = is_forced;
   for (const auto* list : {&members.voters(), &members.learners()}) {
     for (const wire::Member& one : *list) {
       if (one.node() == node.value)

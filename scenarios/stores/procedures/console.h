@@ -32,7 +32,7 @@ class Console {
 
   Overview status();
   // Drains the node first if it has partitions. Returns whether the store has accepted the removal.
-  bool remove(NodeId node);
+  bool remove(NodeId node, bool is_forced = false);
   std::shared_ptr<const Backup> back_up();
   // Begins `plumbd recover`, which ends by itself.
   void recover(Machine& machine, bool from_aside);

@@ -146,7 +146,7 @@ class Deadlines {
   void lose_quorum(Duration time) {
     incident_ = "a time without a quorum";
     const Machine& survivor = any_machine();
-    for (const Machine* const one : site_.in_service()) {
+    for (Machine* const one : site_.in_service()) {
       if (one != &survivor) site_.stop(*one);
     }
     renew_for(time);

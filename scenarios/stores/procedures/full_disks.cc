@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "nodes/base/hex.h"
+#include "nodes/log/space.h"
 #include "scenarios/stores/procedures/advisee.h"
 #include "scenarios/stores/procedures/mvcc_calls.h"
 #include "scenarios/stores/procedures/values.h"
@@ -58,6 +59,11 @@ class FullDisks {
       });
     expect("it takes no write", [this] { return write(next_ballast()); });
     Advisee(console_, hands_).settle();
+    for (const Machine* const one : site_.in_service())
+      expect(one->clients.host + " still has " + log::Space::kNameInBooks, [&] {
+        return site_.is_up(*one) &&
+               site_.simulation.holdings(one->id)[log::Space::kNameInBooks] == 0;
+      });
   }
 
  private:

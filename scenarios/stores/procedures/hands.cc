@@ -6,6 +6,8 @@
 namespace plumbline::procedures {
 namespace {
 
+const trace::Probe kForcedRemoval{"procedures.forced_removal", trace::Probe::Need::kOptional};
+
 constexpr Duration kAwaitAtMost = seconds(12);
 constexpr Duration kCloneRunsFor = seconds(5);
 
@@ -83,6 +85,7 @@ void Hands::carry_out(const Plan& plan) {
     one.unit.expected = 0;
     one.began_empty = false;
   }
+  site_.is_hasty = true;
   for (const Step& step : plan) {
     if (step.machine->is_staging) continue;
     site_.tell(*step.machine, describe(step));
@@ -92,6 +95,7 @@ void Hands::carry_out(const Plan& plan) {
       site_.simulation.power_loss(step.machine->id);
     if (step.kind == Step::Kind::kRecover) console_.sleep(seconds(1));
   }
+  site_.is_hasty = false;
   for (Machine& one : site_.machines) {
     if (one.silence != Machine::Silence::kCutOff) continue;
     console_.sleep(up_to(seconds(8)));
@@ -167,8 +171,12 @@ void Hands::empty(Machine& machine) {
 }
 
 void Hands::remove(const Machine& machine) {
-  const bool has_served = console_.status().exits_with_0 && console_.serves();
-  if (console_.remove(machine.node) && has_served && !console_.serves())
+  const Overview before = console_.status();
+  const bool has_served = before.exits_with_0 && console_.serves();
+  // --force skips a check that a whole store passes.
+  const bool is_forced = site_.interrupts && before.is_whole() && machine.id.value % 2 == 0;
+  if (is_forced) site_.simulation.trace().reached(kForcedRemoval);
+  if (console_.remove(machine.node, is_forced) && has_served && !console_.serves())
     console_.judge.object("keeps-quorum",
                           "the store takes no write since it has accepted the removal of node " +
                               std::to_string(machine.node.value));
@@ -203,6 +211,13 @@ void Hands::restore(Machine& machine) {
     console_.judge.give_up_except(backup_->keys);
   console_.judge.allow_new_store(backup_->keys);
   site_.start(machine);
+}
+
+// The ring may have served in between, and may get the same identity again.
+void Hands::restore_all() {
+  if (backup_ != nullptr) console_.judge.give_up_except(backup_->keys);
+  for (Machine* const one : site_.in_service()) site_.empty(*one);
+  for (Machine* const one : site_.in_service()) restore(*one);
 }
 
 bool Hands::init(Machine& machine, std::shared_ptr<const Backup> backup, std::uint64_t share_of) {
@@ -284,6 +299,7 @@ void Hands::clone(const Machine& original) {
   if (site_.is_up(copy) || copy.is_in_service || copy.is_staging || !site_.is_up(original)) return;
   if (original.silence != Machine::Silence::kNone || copy.silence == Machine::Silence::kCutOff)
     return;
+  site_.spare_commands();  // the original must keep running
   const bool was_whole = console_.status().is_whole() && console_.now() >= original.named_from;
   const Process* const first = site_.process_on(original);
   if (first == nullptr) return;

@@ -28,10 +28,13 @@ class Hands {
     return destroyed_.size() > std::min<std::size_t>(members_.size(), 3) / 2;
   }
   bool has_destroyed_all() const { return destroyed_.size() == members_.size(); }
+  bool has_only_backup() const { return has_destroyed_all() && backup_ != nullptr; }
+  bool is_deploying() const { return members_.empty(); }
   // Gives the machine the flags that it had before --restore or --force-new-cluster.
   void take_back_flags(Machine& machine);
   void enlist(Machine& machine);
   void restore(Machine& machine);
+  void restore_all();
   // The operator knows what the command may lose.
   void accept_loss_at(const Machine& machine);
 

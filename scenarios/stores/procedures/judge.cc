@@ -8,6 +8,7 @@ namespace plumbline::procedures {
 namespace {
 
 const trace::Probe kFoundedAlone{"procedures.founded_out_of_reach", trace::Probe::Need::kOptional};
+const trace::Probe kRivalDetected{"procedures.rival_detected", trace::Probe::Need::kOptional};
 const trace::Probe kStoreReplaced{"procedures.store_replaced", trace::Probe::Need::kOptional};
 
 constexpr Duration kAnswerWithin = milliseconds(1500);
@@ -100,8 +101,11 @@ std::uint64_t Judge::meant() const {
 void Judge::watch_outside(const Machine& machine) {
   const Process* const own = site_.process_on(machine);
   const std::string& name = machine.clients.host;
-  if (own != nullptr && own->rival() != 0 && (site_.uses_init || machine.is_staging))
-    object("undisturbed", name + " refuses clients because of the cluster " + hex16(own->rival()));
+  if (const std::uint64_t rival = own != nullptr ? own->rival() : 0) {
+    site_.simulation.trace().reached(kRivalDetected);
+    if (site_.uses_init || machine.is_staging)
+      object("undisturbed", name + " refuses clients because of the cluster " + hex16(rival));
+  }
   if (machine.is_intact && !site_.is_up(machine) && !site_.simulation.halted(machine.id).empty())
     object("undisturbed",
            name + " has intact data, but exits: " + site_.simulation.halted(machine.id));

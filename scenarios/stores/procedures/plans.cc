@@ -174,6 +174,24 @@ Plan draw_procedure(Site& site, const Draw& draw) { return Manual(site, draw).dr
 
 Plan draw_incident(Site& site, const Draw& draw) { return Manual(site, draw).draw_incident(); }
 
+Plan plan_rival(Site& site) {
+  const Machines all = site.in_service();
+  const auto founder = std::ranges::find_if(all, [&](const Machine* one) {
+    const Unit& unit = one->unit;
+    return !unit.joins && !unit.no_bootstrap &&
+           (unit.peers.size() == 1 || site.discovery != nullptr || (unit.restore && !unit.node));
+  });
+  if (founder == all.end() || all.size() < kUsualMembers) return {};
+  Plan plan{{Kind::kCutPower, *founder}};
+  for (Machine* const one : {site.discovery, *founder}) {
+    if (one != nullptr) plan.insert(plan.end(), {{Kind::kEmpty, one}, {Kind::kStart, one}});
+  }
+  plan.push_back({Kind::kAwait, *founder});
+  for (Machine* const one : all) plan.push_back({Kind::kStart, one});
+  plan.push_back({Kind::kAwait, *founder});
+  return plan;
+}
+
 void restart_with_flags(Plan& plan) {
   Plan restarts;
   for (const Step& step : plan) {

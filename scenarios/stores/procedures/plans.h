@@ -51,6 +51,9 @@ using Draw = std::function<std::size_t(std::size_t)>;
 Plan draw_procedure(Site& site, const Draw& draw);
 // A power cut on all machines, or a second cluster on an address of the first.
 Plan draw_incident(Site& site, const Draw& draw);
+// A machine whose command creates a cluster loses its disk in a power cut, and boots first. The
+// others then find a rival at its address. Empty if no machine has such a command.
+Plan plan_rival(Site& site);
 // Adds one slip. A slip knows the kinds of step, but nothing of the procedures.
 void spoil(Plan& plan, Site& site, const Draw& draw);
 // The flags for one occasion stay, and their nodes restart at the end. Few plans have such flags,

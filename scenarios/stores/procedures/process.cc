@@ -44,11 +44,28 @@ void Process::exit(const Error& error) {
   world_.tasks.halt(error.message());
 }
 
-Status Process::end_init(const Result<std::uint64_t>& identity) {
-  if (!identity) return identity.error();
+void Process::confirm() {
+  must_confirm_ = true;
+  if (machine_.command) machine_.command->is_confirmed = true;
+}
+
+void Process::finish(const std::string& text) {
+  if (site_.simulation.is_dying(machine_.id)) return;
+  world_.tasks.halt(text);
+  // What the command has reported is durable, also if an interrupted one has written it.
+  if (std::exchange(machine_.command, std::nullopt)) site_.simulation.power_loss(machine_.id);
+}
+
+Status Process::end_init(const Result<std::uint64_t>& identity,
+                         const std::function<std::uint64_t()>& found) {
+  if (!identity) {
+    // The interrupted command may have got far enough. The operator then starts the node.
+    if (is_repeat_ && identity.error().code == Errc::kInvalid) site_.last_created = found();
+    return identity.error();
+  }
   site_.last_created = *identity;
   site_.tell(machine_, "has created the cluster " + hex16(*identity));
-  world_.tasks.halt("has created a cluster");
+  finish("has created a cluster");
   return {};
 }
 

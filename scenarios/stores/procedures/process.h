@@ -5,8 +5,10 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
+#include "nodes/replica/replica.h"
 #include "nodes/service/startup/peer_links.h"
 #include "nodes/world/node_streams.h"
 #include "scenarios/stores/procedures/site.h"
@@ -32,6 +34,7 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
   virtual bool is_only_voter() const = 0;
   virtual bool counts(NodeId member) const = 0;
   virtual bool has_quorum() const = 0;
+  virtual const replica::Replica* running_replica() const { return nullptr; }
   // The other cluster because of which it refuses clients; zero: it serves.
   virtual std::uint64_t rival() const { return 0; }
   // It has an address for the other's number, and that leads to the other.
@@ -42,7 +45,7 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
   // It has begun as an empty founder, and a member that could have told it better still runs.
   bool has_ignored_survivor() const;
   // `plumbd confirm`, beside the running node.
-  void confirm() { must_confirm_ = true; }
+  void confirm();
 
  protected:
   // Each is called once. `run` is the first task of the process.
@@ -53,8 +56,11 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
   // The process that answers a call of this one; null if none does.
   Process* callee_at(const Address& peers) const;
   void exit(const Error& error);
-  // Ends `plumbd init`.
-  Status end_init(const Result<std::uint64_t>& identity);
+  // Ends a command that has succeeded.
+  void finish(const std::string& text);
+  // Ends `plumbd init`. `found` reads the identity of the cluster in the directory; zero: none.
+  Status end_init(const Result<std::uint64_t>& identity,
+                  const std::function<std::uint64_t()>& found);
   TakeNotice notices();
   TakeAdvice advice();
   virtual void greeted_by(NodeId /*peer*/, bool /*has_store*/) {}
@@ -93,6 +99,7 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
 
   Machine& machine_;
   const Unit unit_;
+  const bool is_repeat_ = machine_.is_repeating;
   std::optional<World> node_world_;
   std::map<NodeId, Link> links_;
   std::map<NodeId, NodeId> senders_;  // by machine

@@ -1,8 +1,10 @@
 #include <algorithm>
+#include <utility>
 
 #include "nodes/etcd/members/sole_member.h"
 #include "nodes/fiber/fiber.h"
 #include "nodes/replica/defaults.h"
+#include "nodes/replica/origin_file.h"
 #include "nodes/service/directory/start.h"
 #include "nodes/service/salvage/recover.h"
 #include "nodes/service/startup/member.h"
@@ -21,7 +23,8 @@ class RaftProcess final : public Process, private startup::Host {
     begin([this](Yield& yield) {
       yield_ = &yield;
       read_flags(owner());
-      if (is_init()) return end_init(startup::create_cluster(plan_, *this));
+      const auto found = [&] { return replica::read_origin_file(yield, world_.disk).store(); };
+      if (is_init()) return end_init(startup::create_cluster(plan_, *this), found);
       return program_ == Machine::Program::kNode ? member_.start() : recover(yield);
     });
   }
@@ -43,6 +46,9 @@ class RaftProcess final : public Process, private startup::Host {
                                               : node_->core()->configuration().voters.size() == 1;
   }
   bool has_quorum() const override { return node_ && group().leading_term(); }
+  const replica::Replica* running_replica() const override {
+    return node_ && node_->core() != nullptr && !node_->has_forgotten() ? node_.get() : nullptr;
+  }
 
  private:
   replica::Group& group() const { return *node_->group(options_.group); }
@@ -134,7 +140,11 @@ class RaftProcess final : public Process, private startup::Host {
 
   Result<Ports> open() override {
     const bool may_found = !owner().node && !unit().joins && !unit().no_bootstrap;
+    // plumbd writes that file by other calls, which are atomic.
+    const auto planned = machine().command ? machine().command->interruption : nullptr;
+    const bool was_armed = planned && std::exchange(planned->is_armed, false);
     if (const Status opened = open_directory(); !opened) return opened.error();
+    if (was_armed) planned->is_armed = true;
     machine().advice.reset();
     own_ = &listen_as(options_.log.identity.node);
     if (is_init()) return Ports{*own_, *this, book_, options_.self};
@@ -167,7 +177,7 @@ class RaftProcess final : public Process, private startup::Host {
     const auto survey = salvage::take_survey(yield, world_, owner(), site_.kind.engine);
     Status done = survey ? status_of(salvage::losses_of(*survey)) : survey.error();
     if (done) done = salvage::recover(yield, world_, *survey);
-    if (done) world_.tasks.halt("is now the only member of a new store");
+    if (done) finish("is now the only member of a new store");
     return done;
   }
 

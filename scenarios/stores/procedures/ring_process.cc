@@ -2,6 +2,7 @@
 
 #include "nodes/replica/defaults.h"
 #include "nodes/ring/backup.h"
+#include "nodes/ring/codec.h"
 #include "nodes/ring/discovery/node.h"
 #include "nodes/ring/http/http.h"
 #include "nodes/ring/node.h"
@@ -18,10 +19,16 @@ class RingProcess final : public Process {
  public:
   RingProcess(Site& site, Machine& machine, World& world) : Process(site, machine, world) {
     World& own = listen_as(unit().node);
+    const bool is_empty = site.simulation.disk(machine.id).names().empty();
+    if (is_empty && site.ring_audit != nullptr) site.ring_audit->expect_loss(own.self);
     if (machine.program == Machine::Program::kInit) {
       storage_ = ring::make_disk_storage(own, kSmallEngine);
       begin([this, &own](Yield& yield) {
-        return end_init(ring::create_ring(yield, own, *storage_, read_flags()));
+        return end_init(ring::create_ring(yield, own, *storage_, read_flags()), [&] {
+          const auto row = storage_->read(yield, ring::kRestoredRow);
+          const auto ring = row ? ring::restored_ring_in(*row, {}) : row.error();
+          return ring ? *ring : 0;
+        });
       });
       return;
     }
@@ -30,11 +37,13 @@ class RingProcess final : public Process {
                       ring::make_http_controller(own, {.listen = machine.clients}), nullptr};
     if (has_discovery())
       parts.discovery = ring::make_http_discovery(own, {site.discovery->clients}, "ring", "");
-    begin([this, is_empty = site.simulation.disk(machine.id).names().empty()](Yield&) {
+    begin([this, is_empty](Yield&) {
       if (is_empty && !unit().no_bootstrap) note_survivors();
       return Status();
     });
-    node_ = std::make_unique<ring::Node>(own, read_flags(), std::move(parts));
+    node_ = site.ring_audit != nullptr
+                ? site.ring_audit->make_node(own, read_flags(), std::move(parts))
+                : std::make_unique<ring::Node>(own, read_flags(), std::move(parts));
   }
 
   std::uint64_t store() const override {

@@ -10,7 +10,9 @@
 
 #include "nodes/base/advice.h"
 #include "nodes/service/startup/joining.h"
+#include "scenarios/stores/ring/ring_audit.h"
 #include "sim/disk/disk_state.h"
+#include "sim/disk/interruption.h"
 #include "sim/world.h"
 
 namespace plumbline::procedures {
@@ -42,6 +44,14 @@ struct Machine {
   // Nothing reaches a silent machine, and it sends no reset.
   enum class Silence : std::uint8_t { kNone, kCutOff, kUntilStart };
 
+  // A start of plumbd that may be interrupted.
+  struct Command {
+    Unit unit;
+    Program program;
+    std::shared_ptr<sim::Interruption> interruption;
+    bool is_confirmed = false;  // `plumbd confirm` has run beside it, and is interrupted with it
+  };
+
   NodeId id;  // in the simulation
   Address clients;
   Unit unit;
@@ -61,6 +71,8 @@ struct Machine {
   bool is_intact = false;
   bool is_staging = false;  // it runs a second cluster, which the operator keeps apart
   Silence silence = Silence::kNone;
+  std::optional<Command> command = {};  // until it succeeds, or the operator stops it
+  bool is_repeating = false;            // at the start that repeats an interrupted command
 };
 
 // The machines of a store, with their names and disks.
@@ -82,7 +94,13 @@ class Site {
   void start(Machine& machine);
   // Begins a command of plumbd that ends by itself.
   void run(Machine& machine, Machine::Program program);
-  void stop(const Machine& machine) { simulation.kill(machine.id); }
+  void stop(Machine& machine);
+  // At each start, whatever the program is.
+  void plan_interruption(Machine& machine, World& world);
+  // After each event. The operator, or systemd, repeats an interrupted command at once.
+  void repeat_if_interrupted(Machine& machine);
+  // The commands that still run are no longer interrupted.
+  void spare_commands();
   void set_silence(Machine& machine, Machine::Silence silence);
   // These stop the machine.
   void exchange_disks(Machine& machine);
@@ -96,9 +114,16 @@ class Site {
   const StoreKind& kind;
   std::vector<Machine> machines;
   Machine* discovery = nullptr;  // of a ring that has one
+  scenarios::RingAudit* ring_audit = nullptr;
   // The operator follows the manual of today. Otherwise the commands are those of release 0.4.0.
   bool uses_init = false;
   std::uint64_t last_created = 0;  // the identity that `plumbd init` has printed
+  bool interrupts = false;
+  // The operator may overlook that a restore or a recovery was interrupted, and go on.
+  bool is_hasty = false;
+
+ private:
+  bool chance(const char* purpose, const Machine& machine, std::uint64_t percent);
 };
 
 }  // namespace plumbline::procedures

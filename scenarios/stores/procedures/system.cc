@@ -3,15 +3,18 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "scenarios/run/sim_cluster.h"
+#include "scenarios/stores/controller/api/audit.h"
 #include "scenarios/stores/procedures/advisee.h"
 #include "scenarios/stores/procedures/deadlines.h"
 #include "scenarios/stores/procedures/full_disks.h"
 #include "scenarios/stores/procedures/slow_clients.h"
 #include "scenarios/stores/procedures/survivor.h"
+#include "scenarios/stores/ring/ring_audit.h"
 
 namespace plumbline::procedures {
 namespace {
@@ -30,6 +33,13 @@ class OperatedCluster final : public scenarios::SimCluster {
       : SimCluster(system, scenario, std::move(options)) {
     for (const scenarios::Server& server : servers())
       site.machines.push_back({server.node, server.address, {"peer-" + server.address.host}});
+    // An audit follows one cluster. With small disks the operator makes no slip, and so no other.
+    if (scenario.disk.capacity_kib.low != 0) {
+      site.ring_audit = &ring_audit_;
+      if (system.name == "controller")
+        controller_audit_.emplace(simulation(), this->scenario(), recorder(),
+                                  controller::Options());
+    }
     recorder().reference() = this;
   }
 
@@ -46,7 +56,13 @@ class OperatedCluster final : public scenarios::SimCluster {
     return site.machines.at(node.value - 1).old_disks;
   }
   // The hooks of the store's system expect its own nodes.
-  void after_event(NodeId /*node*/) override {}
+  void after_event(NodeId node) override {
+    if (node.value <= site.machines.size()) site.repeat_if_interrupted(machine_of(node));
+    const auto* const own =
+        controller_audit_ && node ? dynamic_cast<Process*>(simulation().node(node)) : nullptr;
+    if (own != nullptr && own->running_replica() != nullptr)
+      controller_audit_->observe(node, *own->running_replica());
+  }
   std::string describe(NodeId /*node*/) const override { return "running"; }
   std::vector<scenarios::MemoryPart> memory_of(NodeId /*node*/) const override { return {}; }
   std::uint64_t signature() const override { return site.processes().size(); }
@@ -58,8 +74,13 @@ class OperatedCluster final : public scenarios::SimCluster {
  private:
   std::unique_ptr<Node> make_node(World& world) override {
     const auto make = site.kind.is_ring() ? make_ring_process : make_raft_process;
-    return make(site, site.machines.at(world.self.value - 1), world);
+    site.plan_interruption(machine_of(world.self), world);
+    return make(site, machine_of(world.self), world);
   }
+  Machine& machine_of(NodeId node) { return site.machines.at(node.value - 1); }
+
+  scenarios::RingAudit ring_audit_{*this, std::bind_front(&Judge::object, &judge)};
+  std::optional<scenarios::api::Audit> controller_audit_;
 };
 
 // The first client is the operator. The others write and read at any machine that runs.
@@ -103,6 +124,7 @@ class Client final : public Node {
     if (context_.scenario.disk.capacity_kib.low != 0)
       return operate_full_disks(yield, context_, console);
     const Draw any = std::bind_front(&Client::draw, this);
+    console.site.interrupts = context_.random.below(Key("procedures.interrupts"), 4) != 0;
     watch(console.judge);
     Hands hands(console, any);
     const Draw more = [this, count = std::uint64_t{0}](std::size_t below) mutable {
@@ -120,6 +142,14 @@ class Client final : public Node {
       if (!context_.random.enabled(key_for("op.enabled"))) continue;
       const bool has_incident = context_.random.below(key_for("procedures.incident"), 4) == 0;
       Plan plan = (has_incident ? draw_incident : draw_procedure)(console.site, any);
+      if (Plan rival = plan_rival(console.site);
+          !rival.empty() && context_.random.below(key_for("procedures.rival"), 2) == 1) {
+        plan = std::move(rival);
+        // The same backup gives a ring the same identity, so the judge would see no second store.
+        if (const auto& file = plan.front().machine->unit.restore;
+            file && console.site.kind.is_ring())
+          console.judge.give_up_except(file->keys);
+      }
       if (context_.random.below(key_for("procedures.restarts_with_flags"), 2) == 0)
         restart_with_flags(plan);
       if (context_.random.below(key_for("procedures.survivor_lags"), 2) == 1)

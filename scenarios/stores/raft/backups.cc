@@ -1,6 +1,7 @@
 #include "scenarios/stores/raft/backups.h"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <set>
 #include <utility>
@@ -10,15 +11,18 @@
 #include "nodes/base/hex.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/fiber/fiber.h"
+#include "nodes/replica/first_log.h"
 #include "nodes/replica/replica.h"
 #include "nodes/service/backup/downloads.h"
 #include "scenarios/stores/raft/replica_of.h"
+#include "sim/disk/interruption.h"
 #include "sim/world.h"
 
 namespace plumbline::scenarios {
 namespace {
 
 const trace::Probe kBackupChecked{"backup.checked", trace::Probe::Need::kOptional};
+const trace::Probe kRestoreInterrupted{"backup.restore_interrupted", trace::Probe::Need::kOptional};
 
 constexpr const char* kUnfinishedDownload = "download";
 constexpr Duration kRestoredWithin = seconds(30);
@@ -36,6 +40,7 @@ struct RestoredStore {
   raft::GroupIdentity identity;
   Revision revision;
   bool took_damaged = false;
+  bool was_interrupted = false;
 };
 
 // As after a copy that broke off, or on a bad medium. Heads and ends of files have the most rules.
@@ -53,6 +58,31 @@ Bytes damaged_copy(World& world, Bytes file) {
   return file;
 }
 
+using Command = std::function<void(World&, const replica::ReplicaOptions&)>;
+
+// The operator repeats an interrupted restore, and empties the directory if that is refused. A
+// restore that has got as far as its log is complete. The node runs `command` when it starts.
+Status restore_to_end(sim::Simulation& simulation, NodeId node, const Restoring& restoring,
+                      const Bytes& file, Command& command, bool& was_interrupted) {
+  std::shared_ptr<sim::Interruption> interruption;
+  Status done;
+  command = [&](World& world, const replica::ReplicaOptions& options) {
+    interruption = sim::draw_interruption(world.disk);
+    const Result<Revision> restored = restoring.restore(world, options, *machine::copied(file));
+    done = restored ? Status() : restored.error();
+  };
+  for (bool has_leftovers = false;; has_leftovers = interruption->has_struck) {
+    simulation.start(node);
+    was_interrupted = was_interrupted || interruption->has_struck;
+    const bool has_succeeded = simulation.is_up(node) && done;
+    simulation.crash(node, has_succeeded ? sim::CrashKind::kPower : sim::CrashKind::kProcess);
+    if (has_succeeded || !replica::check_has_no_log(*simulation.current_image(node))) return {};
+    if (interruption->has_struck) continue;
+    if (!has_leftovers || done.error().code != Errc::kInvalid) return done;
+    simulation.wipe_disk(node);
+  }
+}
+
 // All of these clusters have the same options and addresses.
 RestoredStore restore_cluster(const Restoring& restoring, const Bytes& file, std::uint32_t members,
                               std::uint64_t seed, bool tries_damaged, Duration later) {
@@ -63,32 +93,35 @@ RestoredStore restore_cluster(const Restoring& restoring, const Bytes& file, std
   for (std::uint32_t i = 1; i <= members; ++i) options.members.push_back({ReplicaId(i), NodeId(i)});
   sim::Options settings;
   settings.seed = seed;
+  Command command;  // none: the node starts
   sim::Simulation simulation(settings);
   for (const replica::Member& member : options.members) {
     options.self = member.replica;
     options.client_address = {name_of(member.node), SimCluster::kClientPort};
     options.log.identity.node = member.node;
-    simulation.add_node(
-        member.node, name_of(member.node), [&, options](World& world) -> std::unique_ptr<Node> {
-          if (tries_damaged) {
-            const auto damaged = machine::copied(damaged_copy(world, file));
-            if (restoring.restore(world, options, *damaged)) store.took_damaged = true;
-            return std::make_unique<Node>();
-          }
-          const auto restored = restoring.restore(world, options, *machine::copied(file));
-          if (restored) return restoring.make_member(world, options);
-          store.problem = restored.error().message();
-          return std::make_unique<Node>();
-        });
+    simulation.add_node(member.node, name_of(member.node),
+                        [&, options](World& world) -> std::unique_ptr<Node> {
+                          if (!command) return restoring.make_member(world, options);
+                          command(world, options);
+                          return std::make_unique<Node>();
+                        });
   }
   for (const replica::Member& member : options.members) {
     simulation.step_wall_clock(member.node, later);
-    if (!tries_damaged) continue;
-    simulation.start(member.node);
+    command = [&](World& world, const replica::ReplicaOptions& own) {
+      if (restoring.restore(world, own, *machine::copied(damaged_copy(world, file))))
+        store.took_damaged = true;
+    };
+    if (tries_damaged) simulation.start(member.node);
     simulation.kill(member.node);
+    if (store.took_damaged) return store;
+    const Status restored =
+        restore_to_end(simulation, member.node, restoring, file, command, store.was_interrupted);
+    if (restored) continue;
+    store.problem = restored.error().message();
+    return store;
   }
-  if (store.took_damaged) return store;
-  tries_damaged = false;
+  command = nullptr;
   simulation.add_node(NodeId(SimCluster::kFirstClient), "reader", [&](World& world) {
     world.tasks.spawn("read", [&](Yield& yield) {
       world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
@@ -251,6 +284,7 @@ std::optional<Violation> check_downloads(SimCluster& cluster, const Restoring& r
       later = later + kRestoredWithin;
       const RestoredStore store = restore_cluster(restoring, file, is_first ? restoring.members : 1,
                                                   seed, identities.size() % 2 == 1, later);
+      if (store.was_interrupted) cluster.simulation().trace().reached(kRestoreInterrupted);
       if (store.took_damaged)
         return violation_in(cluster, "backup",
                             "a damaged copy of the backup " + name + " was restored");

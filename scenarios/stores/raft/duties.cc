@@ -58,6 +58,18 @@ Finding find_refused_writes(SimCluster& cluster, NodeId node, replica::Group& gr
   return bytes ? find_unfreed_space(cluster, node, *bytes) : Finding();
 }
 
+// A writable node has the reserve that it counts on, and a leader withholds no room.
+Finding find_wrong_account(SimCluster& cluster, NodeId node, replica::Group& group) {
+  if (const std::uint64_t charged = group.requests().charged_bytes())
+    return "withholds " + std::to_string(charged) + " bytes of disk space for commands";
+  const auto& names = cluster.simulation().disk(node).names();
+  const auto reserve = names.find("log/reserve");
+  const std::uint64_t bytes = reserve == names.end() ? 0 : reserve->second.file->reserved();
+  const std::uint64_t due = std::max(group.space().mark(), group.space().held());
+  if (group.disk_is_full() || bytes >= due) return {};
+  return "lacks " + std::to_string(due - bytes) + " bytes of the reserve that it counts on";
+}
+
 // The testbed waits for these records before a mistake. So a store must not withhold them.
 Finding find_unrecorded_start(SimCluster& cluster, NodeId /*node*/, replica::Group& group) {
   const raft::Configuration& members = group.core()->configuration();
@@ -113,6 +125,7 @@ std::vector<Duty> replica_duties() {
       {"a snapshot shortens the log to trailing_entries", in_each_group(find_long_log)},
       {"each request ends", in_each_group(find_waiters)},
       {"writes pause while the disk is full", in_each_group(find_refused_writes)},
+      {"the accounts of disk space match the disk", in_each_group(find_wrong_account)},
       {"the group records the starts of its members", in_each_group(find_unrecorded_start)},
       {"each file has an owner", find_unowned_file},
   };

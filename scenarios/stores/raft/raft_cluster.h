@@ -66,7 +66,12 @@ class RaftCluster : public SimCluster, public Group {
   // and its parts without a version get the applied index of the first group.
   std::vector<MemoryPart> memory_of(NodeId node) const override;
   bool save_memory(NodeId node) override;
+  bool promises_service() const override { return true; }
+  bool is_healthy(NodeId node) const override;
   bool must_serve(const std::set<NodeId>& healthy) const override;
+  bool may_hold_up_others(NodeId node) const override;
+  // Also a learner, unless it becomes a voter by itself.
+  bool is_in_service(NodeId node) override;
 
   bool may_halt(NodeId node, const std::string& reason) const override;
   bool has_recovered(const std::set<NodeId>& outside) const override;
@@ -86,6 +91,8 @@ class RaftCluster : public SimCluster, public Group {
   sim::DiskState sibling_disk(NodeId node, std::uint64_t seed) override;
   // Its disk has gone back in time, and it is not a new replica yet. It is no member meanwhile.
   bool is_forgetful(NodeId node) const;
+  // Whether these nodes have a majority of the group, in each configuration that one of them has.
+  bool has_quorum(GroupId group, const std::set<NodeId>& healthy) const;
   // With which the operator changes the members now. Empty: the store needs none.
   virtual std::string operator_token() const { return {}; }
 

@@ -8,6 +8,7 @@
 #include "nodes/raft/describe.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/replica.h"
+#include "nodes/service/backup/places.h"
 #include "scenarios/run/cause_check.h"
 
 namespace plumbline::scenarios {
@@ -48,6 +49,7 @@ void observe_replica(const SimCluster& cluster, NodeId node, Facts& facts) {
   const replica::SnapshotInbox* const inbox = group.snapshots().inbox();
   if (inbox != nullptr && inbox->index() > group.applied()) facts.flags |= kGetsSnapshot;
   if (member->waits_for_space()) facts.flags |= kLacksSpace;
+  if (group.disk_is_full()) facts.flags |= kIsFull;
   if (core.leading() != nullptr) observe_leader(group, facts);
 }
 
@@ -108,6 +110,12 @@ bool was_lagging(const Refused& refused) {
          refused.cluster.excuses().may_lack_space(request.server, request.began, request.ended);
 }
 
+bool had_other_backups(const Refused& refused) {
+  return refused.had_rivals(backup::Places::kCount, [](const sim::Request& one) {
+    return has_any_of(one.form, {"/backup", "/Snapshot", "/snapshot"});
+  });
+}
+
 std::vector<Reason> shared_reasons() {
   const auto at_server = [](FactFlag flag) {
     return [flag](const Refused& one) { return one.had(flag, one.request.server); };
@@ -124,6 +132,7 @@ std::vector<Reason> shared_reasons() {
       {why::kMembersChanging, at_server(kChangesMembers)},
       {why::kMembersChanged, have_members_changed},
       {why::kLaggard, was_lagging},
+      {why::kBackupLimit, had_other_backups},
   };
 }
 

@@ -11,7 +11,7 @@
 // The reasons for refusals that all stores share.
 namespace plumbline::scenarios {
 
-// For Facts::flags. No observer sets kAtConnectionLimit, kLacksSpace and kHasBacklog any more.
+// For Facts::flags. No observer sets kAtConnectionLimit and kHasBacklog any more.
 enum FactFlag : std::uint32_t {
   kAtConnectionLimit = 1 << 0,
   kHasOtherDisk = 1 << 1,
@@ -25,6 +25,7 @@ enum FactFlag : std::uint32_t {
   kIsStopping = 1 << 9,
   kHasBadDisk = 1 << 10,
   kGetsSnapshot = 1 << 11,
+  kIsFull = 1 << 12,
   kFirstFlagOfStore = 1 << 16,
 };
 

@@ -204,22 +204,61 @@ bool RaftCluster::has_stopped_for_damage() const {
   return 2 * reporting >= voters;
 }
 
-bool RaftCluster::must_serve(const std::set<NodeId>& healthy) const {
-  for (const GroupId group : invariants_.groups()) {
-    std::vector<const raft::Raft*> cores;
-    raft::Voters voters;
-    for (const NodeId node : healthy) {
-      const replica::Group* const member = member_on(node, group);
-      if (member == nullptr || member->disk_is_full() || is_in_doubt(node)) continue;
+bool RaftCluster::is_in_service(NodeId node) {
+  if (!is_member(node) || disk_was_wiped(node)) return false;
+  const raft::Learner* const learner =
+      raft::find_learner(best_informed()->configuration(), identities_.at(node).replica);
+  return learner == nullptr || !learner->promote;
+}
+
+// A snapshot may have any size. A member's word that it is full counts only if that can be true.
+bool RaftCluster::is_healthy(NodeId node) const {
+  if (!SimCluster::is_healthy(node) || !is_member(node) || is_forgetful(node)) return false;
+  if (replica_on(node) == nullptr) return true;
+  replica::Replica& running = *replica::replica_in(simulation().node(node));
+  return std::ranges::none_of(invariants_.groups(), [&](GroupId group) {
+    replica::Group* const member = running.group(group);
+    if (member == nullptr || member->core() == nullptr) return false;
+    const replica::SnapshotInbox* const inbox = member->snapshots().inbox();
+    return (inbox != nullptr && inbox->index() > member->applied()) ||
+           (member->disk_is_full() && excuses().may_lack_space(node, now(), now()));
+  });
+}
+
+bool RaftCluster::has_quorum(GroupId group, const std::set<NodeId>& healthy) const {
+  std::vector<const raft::Raft*> cores;
+  raft::Voters voters;
+  for (const NodeId node : healthy) {
+    if (const replica::Group* const member = member_on(node, group)) {
       cores.push_back(member->core());
       voters.push_back(member->core()->self());
+    } else if (group.value <= fixed_groups_) {
+      voters.push_back(identities_.at(node).replica);  // it must end its start
     }
-    const auto has_quorum = [&](const raft::Raft* core) {
-      return may_decide(core->configuration(), voters);
-    };
-    if (cores.empty() || !std::ranges::all_of(cores, has_quorum)) return false;
   }
-  return true;
+  return !cores.empty() && std::ranges::all_of(cores, [&](const raft::Raft* core) {
+    return may_decide(core->configuration(), voters);
+  });
+}
+
+// An operator repeats a transfer until it succeeds, and each attempt stops the writes.
+bool RaftCluster::must_serve(const std::set<NodeId>& healthy) const {
+  const std::optional<NodeId> leading = leader();
+  if (leading && replica_on(*leading)->core()->leading()->transfer.to &&
+      std::ranges::contains(scenario().faults, FaultKind::kTransferLeadership, &Fault::kind))
+    return false;
+  return std::ranges::all_of(invariants_.groups(), [&](GroupId group) {
+    return group.value > fixed_groups_ || has_quorum(group, healthy);
+  });
+}
+
+// Without pre-votes, any member can depose the leader.
+bool RaftCluster::may_hold_up_others(NodeId node) const {
+  return scenario().cluster.pre_vote.low == 0 ||
+         std::ranges::any_of(invariants_.groups(), [&](GroupId group) {
+           const replica::Group* const member = member_on(node, group);
+           return member != nullptr && member->core()->role() == raft::Role::kLeader;
+         });
 }
 
 std::vector<MemoryPart> RaftCluster::memory_of(NodeId node) const {

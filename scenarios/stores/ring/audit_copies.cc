@@ -64,8 +64,7 @@ void RingAudit::check_date(NodeId node, const ring::Entry& entry) {
   const std::int64_t time = entry.copy.version.time;
   const bool is_from_clock = time > latest_version_time_ + 1;  // a mark adds 1
   latest_version_time_ = std::max(latest_version_time_, time);
-  if (!is_from_clock || options_.copies == 1 || cluster_.scenario().option("discovery") != 0)
-    return;
+  if (!is_from_clock || options_.copies == 1 || has_discovery_) return;
   Running& running = running_.at(node);
   std::vector<WallTime> others;
   for (const hash_ring::Member& member : options_.founders) {

@@ -52,16 +52,18 @@ class CopiesClient final : public ClientLoop {
         scenario.option("tombstone_ttl_ms") * kTtlsUntilRemoved <= scenario.quiet_ms;
     for (Duration pause = kFirstLook;; pause = kLookAgain) {
       world.tasks.sleep_until(yield, world.clock.now() + pause);
-      if (!look(yield)) continue;
+      context_.slot.awaited = look(yield);
+      if (!context_.slot.awaited.empty()) continue;
       const bool agree = std::all_of(keys_.begin(), keys_.end(),
                                      [](const auto& key) { return key.second.agree(); });
       if (agree ? !(ttl_is_short && has_tombstones_) : world.clock.now() >= last) break;
+      context_.slot.awaited = agree ? "the removal of tombstones" : "equal copies";
     }
     for (const auto& [key, copies] : keys_) record(key, copies);
   }
 
-  // Returns whether all members have answered, and are at rest.
-  bool look(Yield& yield) {
+  // Returns what it must wait for. Empty: all members have answered, and are at rest.
+  std::string look(Yield& yield) {
     keys_.clear();
     has_tombstones_ = false;
     std::map<NodeId, RingStatus> answers;
@@ -74,23 +76,27 @@ class CopiesClient final : public ClientLoop {
       const http1::Reply list =
           client.call(yield, {.method = "GET", .path = "/copies", .headers = headers},
                       context_.world.clock.now() + seconds(1));
-      if (!status->stable || !status->whole || list.status != 200) return false;
+      const std::string name = name_of(server.node);
+      if (!status->stable) return "the end of a change of members at " + name;
+      if (!status->whole || list.status != 200) return name + " to be whole and list its copies";
       answers[server.node] = *status;
       const std::uint64_t pairs = add_copies(server.node, list.body);
       // All owners might leave the same copy out of their lists.
-      if (context_.scenario.option("audit") != 0 && status->pairs != pairs) return false;
+      if (status->pairs != pairs)
+        return name + " to count the " + std::to_string(pairs) + " pairs that it lists";
     }
     for (const auto& [node, status] : answers) {
       for (const auto& [member, state] : status.members) {
         if (outside_.contains(member)) continue;
-        if (!answers.contains(member) || answers.at(member).epoch != status.epoch) return false;
+        if (!answers.contains(member) || answers.at(member).epoch != status.epoch)
+          return name_of(member) + " to reach the epoch of " + name_of(node);
       }
     }
     // Each node removes tombstones when it has the reports of all. A node that is now away may have
     // reported to only some of them, and a key without a row is as deleted as one with a tombstone.
     if (!outside_.empty())
       std::erase_if(keys_, [](const auto& key) { return !key.second.has_value; });
-    return !answers.empty();
+    return answers.empty() ? "the status of any node" : "";
   }
 
   // Returns how many of the lines are no tombstones.

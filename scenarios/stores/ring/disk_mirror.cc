@@ -79,7 +79,12 @@ class MirroredStorage final : public ring::Storage {
   bool is_durable() const override { return storage_->is_durable(); }
   bool is_full() const override { return storage_->is_full(); }
   bool has_space_for_copies() const override { return storage_->has_space_for_copies(); }
+  std::size_t spare_bytes() const override { return storage_->spare_bytes(); }
   Status make_space(Yield& yield) override { return storage_->make_space(yield); }
+  void note_deleted(std::uint64_t bytes) override { storage_->note_deleted(bytes); }
+  bool has_much_garbage() const override { return storage_->has_much_garbage(); }
+  Status prepare_rewrite(Yield& yield) override { return storage_->prepare_rewrite(yield); }
+  Status rewrite(Yield& yield) override { return storage_->rewrite(yield); }
 
  private:
   void report(const std::string& call, const Bytes& name) const {

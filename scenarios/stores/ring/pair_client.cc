@@ -133,8 +133,7 @@ class PairClient : public RingClient {
 
   // With padding, so that copies differ in size; the same number always alike.
   std::string text_of(std::int64_t number) const {
-    const auto most = static_cast<std::uint64_t>(context_.slot.spec.value_bytes.low);
-    const auto padding = static_cast<std::uint64_t>(number) % (most + 1);
+    const auto padding = context_.slot.padding().size_for(static_cast<std::uint64_t>(number));
     return std::to_string(number) + std::string(padding, '.');
   }
 

@@ -38,6 +38,7 @@ std::unique_ptr<ring::Node> RingAudit::make_node(World& world, ring::Options opt
                                                  ring::Parts parts) {
   const NodeId self = world.self;
   options_ = options;
+  has_discovery_ = parts.discovery != nullptr;
   parts.storage = with_mirror(
       std::move(parts.storage), disks_[self],
       {.is_damaged = [this, self] { return cluster_.disk_was_damaged(self); },

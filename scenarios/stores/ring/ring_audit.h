@@ -110,6 +110,7 @@ class RingAudit {
   const SimCluster& cluster_;
   const Fail fail_;
   ring::Options options_;  // of any node, for those that are equal on all
+  bool has_discovery_ = false;
   std::map<NodeId, DiskMirror> disks_;
   std::map<NodeId, Running> running_;
   std::map<Bytes, KeyFacts> keys_;

@@ -82,7 +82,9 @@ std::unique_ptr<Node> RingCluster::make_node(World& world) {
     may_refill_.insert(node);
     audit_.expect_loss(node);
   }
-  const bool is_audited = scenario().option("audit") != 0 && simulation().has_own_disk(node);
+  // No invariant survives a disk that lies. Such a run is a control, which tests the checkers.
+  const auto lies = std::ranges::count(scenario().faults, FaultKind::kDiskLies, &Fault::kind);
+  const bool is_audited = lies == 0 && simulation().has_own_disk(node);
   return make_ring_node({world, scenario(), servers()}, is_audited ? &audit_ : nullptr);
 }
 
@@ -194,6 +196,31 @@ void RingCluster::fail(const char* property, std::string sentence) {
 
 bool RingCluster::is_in_service(NodeId node) {
   return node.value <= scenario().option("discovery") || SimCluster::is_in_service(node);
+}
+
+// check_health() demands a cause if a node is no longer whole.
+bool RingCluster::is_healthy(NodeId node) const {
+  if (ring_node(node) == nullptr || !SimCluster::is_healthy(node)) return false;
+  if (were_whole_.contains(node) && !may_refill_.contains(node)) return true;
+  const ring::LocalKVRepo& local = ring_node(node)->local();
+  return local.stamp() != 0 && local.state().whole && local.is_trusted();
+}
+
+// Any members may own a key together. During a change, it needs its old and its new owners.
+bool RingCluster::must_serve(const std::set<NodeId>& healthy) const {
+  const std::int64_t copies = scenario().option("copies");
+  const std::int64_t quorum =
+      std::max(scenario().option("read_quorum"), scenario().option("write_quorum"));
+  const auto has_quorums = [&](const std::vector<hash_ring::Member>& members) {
+    const std::int64_t all = std::ssize(members);
+    const std::int64_t missing = std::ranges::count_if(
+        members, [&](const hash_ring::Member& one) { return !healthy.contains(one.node); });
+    return all == 0 || (all < copies ? 2 * missing < all : copies - missing >= quorum);
+  };
+  return std::ranges::all_of(healthy, [&](NodeId node) {
+    const hash_ring::Record& record = ring_node(node)->local().record();
+    return has_quorums(record.members) && has_quorums(record.next);
+  });
 }
 
 bool RingCluster::may_start(NodeId node) const {

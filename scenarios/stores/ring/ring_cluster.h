@@ -30,6 +30,10 @@ class RingCluster : public SimCluster {
   std::string status_of(NodeId node) const override;
   bool may_halt(NodeId node, const std::string& reason) const override;
   bool is_in_service(NodeId node) override;
+  bool promises_service() const override { return true; }
+  bool is_healthy(NodeId node) const override;
+  bool must_serve(const std::set<NodeId>& healthy) const override;
+  bool may_hold_up_others(NodeId /*node*/) const override { return false; }
   bool has_recovered(const std::set<NodeId>& outside) const override;
   std::vector<Stall> stalls(const std::set<NodeId>& outside) const override;
 

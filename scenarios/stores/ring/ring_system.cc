@@ -121,7 +121,7 @@ std::vector<Option> options_of_ring() {
       {"memory_node", "in the simulator, 1: the last initial node has memory storage", 0},
       {"replaces", "in the simulator, 1: the first spare replaces node 1", 0},
       {"deregisters", "in the simulator, 1: a node that is asked to stop deregisters", 0},
-      {"audit", "in the simulator, 1: invariants check each write to a disk and each message", 0},
+      {"audit", "has no effect, because the simulator always checks the invariants", 0},
       {"contract", "1: seeds keep only the quorums and faults that a ring survives", 0}};
 }
 

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
+#include <set>
 
 #include "nodes/base/marks.h"
 #include "scenarios/campaign/seed_job.h"
@@ -33,7 +35,8 @@ class RareMoments : public ::testing::Test {
     request.scenario.duration_ms = 5'000;
     request.scenario.clock.drift_ppm_max = 0;
     request.scenario.network.slow_ppm = 0;
-    request.scenario.faults = {fault};
+    request.scenario.faults = further_faults_;
+    request.scenario.faults.push_back(fault);
     arrivals_.clear();
     SimRun run(request);
     run_ = &run;
@@ -79,6 +82,7 @@ class RareMoments : public ::testing::Test {
                          std::to_string(n));
   };
   std::map<Bytes, std::vector<Duration>> arrivals_;
+  std::vector<Fault> further_faults_;
   SimRun* run_ = nullptr;
 };
 
@@ -175,6 +179,82 @@ TEST_F(RareMoments, TaskThatLosesAnAnswerGoesOnAtOnceOrMuchLater) {
   EXPECT_EQ(std::ranges::min(waits), Duration());
   EXPECT_EQ(std::ranges::max(waits), milliseconds(500));
   EXPECT_GT(kept, 10 * std::ssize(waits));
+}
+
+TEST_F(RareMoments, HeldTaskGoesOnOnlyWhenItsFaultHasBegun) {
+  Duration held;
+  step_ = [&](Yield& yield, World&, int n) {
+    const Duration before = now();
+    if (n == 99) marks::may_stall(yield, "test.point");
+    held = std::max(held, now() - before);
+  };
+  Fault reset = fault(1, FaultKind::kResetConnections, milliseconds(1), {}, {1});
+  reset.trigger = {.probe = "test.point", .delay = milliseconds(30), .holds_task = true};
+  const FaultPeriod period = run_with(reset).fault_periods.at(0);
+  EXPECT_EQ(held, milliseconds(30));
+  EXPECT_EQ(period.started, TrueTime{} + milliseconds(1'030));
+  EXPECT_EQ(period.fault.nodes, std::vector{2U});
+}
+
+TEST_F(RareMoments, WindowThatOpensOnceIsHitAboutAsOftenAsOneThatOpensAllTheTime) {
+  step_ = [](Yield& yield, World&, int n) {
+    marks::may_stall(yield, "test.often");
+    if (n == 20) marks::may_stall(yield, "test.once");
+  };
+  for (std::uint32_t id = 2; id <= 32; ++id) {
+    further_faults_.push_back(fault(id, FaultKind::kResetConnections, milliseconds(1), {}, {1}));
+    further_faults_.back().trigger = {.holds_task = true};
+  }
+  std::map<std::string, int> hits;
+  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+    for (const FaultPeriod& period : run_with(pause_at({.holds_task = true}), seed).fault_periods)
+      ++hits[period.met.at(0)];
+  }
+  EXPECT_GE(hits["test.once"], 8);
+  EXPECT_LE(hits["test.often"], 4 * hits["test.once"]);
+  EXPECT_GE(hits["script after a sleep"], 8) << "a port needs no mark";
+}
+
+TEST_F(RareMoments, PowerFailsBetweenAnyTwoDiskCallsOfOneWorkerCall) {
+  int made = 0;
+  step_ = [&](Yield& yield, World& world, int n) {
+    if (n != 50 || world.incarnation.value != 1) return;
+    world.workers.run(yield, [&] {
+      while (made < 4 && world.disk.make_directory(Yield::never(), std::to_string(made)).ok())
+        ++made;
+    });
+  };
+  Fault loss = fault(1, FaultKind::kPowerLoss, milliseconds(1), milliseconds(50), {1});
+  loss.trigger = {
+      .probe = "script before a worker call", .delay = milliseconds(5), .holds_task = true};
+  std::set<int> counts;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    made = 0;
+    EXPECT_EQ(run_with(loss, seed).fault_periods.at(0).fault.nodes, std::vector{2U});
+    counts.insert(made);
+  }
+  EXPECT_EQ(counts, (std::set{0, 1, 2, 3, 4}));
+}
+
+TEST(Rush, ClientsHurryToOneKeyWhileTheTaskIsHeld) {
+  RunRequest request = small_request();
+  request.scenario.workloads = {workload("register", 4)};
+  request.scenario.workloads[0].keys = 50;
+  request.scenario.workloads[0].think_ms = 700;
+  request.scenario.faults = {fault(1, FaultKind::kStall, seconds(2), milliseconds(300), {1})};
+  request.scenario.faults[0].amount = 1;
+  request.scenario.faults[0].trigger = {.probe = "replica.before_apply", .holds_task = true};
+  SimRun whole(request);
+  whole.run();
+  const RunResult result = whole.judge();
+  EXPECT_EQ(result.verdict, RunVerdict::kPass) << result.sentence;
+  const FaultPeriod& period = result.fault_periods.at(0);
+  std::map<std::string, int> calls_by_key;
+  for (const checker::Operation& one : whole.cluster().recorder().history().operations) {
+    if (one.invoked_at > period.started.ns && one.invoked_at < period.ended.ns)
+      ++calls_by_key[std::string(one.key)];
+  }
+  EXPECT_GE(std::ranges::max(calls_by_key | std::views::values), 3);
 }
 
 TEST(NamedMeetings, TriggerThatNamesItsProbeFiresAtTheSameTime) {

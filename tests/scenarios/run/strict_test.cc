@@ -13,7 +13,10 @@
 #include "nodes/base/ledger_marks.h"
 #include "nodes/base/why.h"
 #include "nodes/fiber/sync.h"
+#include "nodes/log/space.h"
 #include "scenarios/run/reasons.h"
+#include "scenarios/stores/raft/allowances.h"
+#include "scenarios/stores/raft/reasons.h"
 #include "scenarios/workload/client_loop.h"
 #include "tests/scenarios/run/scripted_client.h"
 #include "tests/scenarios/run/small_run.h"
@@ -26,6 +29,7 @@ using testing::HasSubstr;
 struct Hoarder : Node {
   std::vector<marks::Holding> held;
   Budget::Share share;
+  log::Space space{1024};
 };
 
 class StrictRuns : public testing::Test {
@@ -228,6 +232,60 @@ TEST_F(StrictRuns, OneShareThatIsKeptIsALeak) {
   each_second = [&](World&, Hoarder& node) { node.share = budget.take(3); };
   EXPECT_EQ(result().sentence, "with idle clients, n1 still has 1 shares of budgets");
   EXPECT_EQ(budget.used(), 0U);
+}
+
+TEST_F(StrictRuns, AClaimOfDiskSpaceThatIsKeptIsALeak) {
+  each_second = [](World&, Hoarder& node) { node.space.end(node.space.claim(5)); };
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+  each_second = [](World&, Hoarder& node) { node.space.use(node.space.claim(5), 5); };
+  EXPECT_THAT(result().sentence, HasSubstr(log::Space::kNameInBooks));
+}
+
+TEST_F(StrictRuns, AStoreMayRefuseOnlyAMessageBeyondTheDocumentedSize) {
+  system.allowances = allowances_of("map");
+  scenario.workloads.front().value_bytes = 900'000;
+  const auto refuse = [this](const char* text) {
+    answer_in_the_sixth_second(marks::Answer::kFailed, text, {{why::kLargeMessage, text}});
+    return result();
+  };
+  EXPECT_EQ(refuse("received a message of 2097153 bytes").verdict, RunVerdict::kPass);
+  EXPECT_EQ(refuse("received a message of 2097152 bytes").property, "failure-has-cause");
+  EXPECT_EQ(refuse("request is too large").property, "failure-has-cause");  // of one value
+}
+
+TEST_F(StrictRuns, ASmallDiskExcusesAnUnknownOutcomeOnlyAfterItWasFull) {
+  system.allowances = allowances_of("map");
+  scenario.disk.capacity_kib = 1'000;
+  answer_in_the_sixth_second(marks::Answer::kFailed, "unknown",
+                             {{why::kUnknownOutcome, "unknown"}});
+  Duration full_until = seconds(6);
+  const auto observe = [&](const SimCluster& cluster, NodeId, Facts& facts) {
+    if (cluster.now() < TrueTime{} + full_until) facts.flags = kIsFull;
+  };
+  system.reasons = std::make_shared<Reasons>(Reasons{{observe}});
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+  full_until = seconds(2);
+  EXPECT_EQ(result().property, "failure-has-cause");
+}
+
+TEST_F(StrictRuns, SpillsExcuseATimeoutOnlyForAsLongAsTheyTake) {
+  system.allowances = allowances_of("mvcc");
+  scenario.options = {{"slices", 0}, {"large_commit_bytes", 64}};
+  const auto script = [this](Yield& yield, ClientContext& context, std::uint64_t n) {
+    if (n != 50) return true;
+    marks::begin_request(this, "n2", "KV/Put");
+    context.world.tasks.sleep_until(yield, context.world.clock.now() + seconds(1));
+    marks::give_reason(this, why::kLate);
+    marks::end_request(this, marks::Answer::kFailed, "late");
+    return true;
+  };
+  system.workloads.front().make_client = [script](ClientContext context) {
+    return std::make_unique<ScriptedClient>(context, script);
+  };
+  scenario.disk.sync_us = 25'000;
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+  scenario.disk.sync_us = 20'000;
+  EXPECT_EQ(result().property, "failure-has-cause");
 }
 
 TEST_F(StrictRuns, AnAllowanceCoversOnlyItsForms) {

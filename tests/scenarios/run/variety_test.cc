@@ -2,11 +2,15 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <bit>
 #include <cstdint>
 #include <map>
 #include <set>
 
+#include "scenarios/cluster/moments.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/swarm/swarm.h"
 #include "scenarios/swarm/swarm_variety.h"
 #include "tests/scenarios/run/small_run.h"
 
@@ -30,6 +34,41 @@ TEST(Variety, SizesSpreadOverAllMagnitudesOfTheirRange) {
   EXPECT_GE(sizes.count(1), 10U);
   EXPECT_GT(*sizes.rbegin(), 2'048);
   EXPECT_LE(*sizes.rbegin(), 4'096);
+}
+
+TEST(Variety, UnevenPaddingsReachEachMagnitude) {
+  std::map<int, int> by_magnitude;
+  for (std::uint64_t bits = 0; bits < 1'200; ++bits)
+    ++by_magnitude[std::bit_width(Padding{4'095, true}.size_for(bits))];
+  EXPECT_EQ(by_magnitude.rbegin()->first, 12);
+  for (int magnitude = 1; magnitude <= 12; ++magnitude) EXPECT_GT(by_magnitude[magnitude], 50);
+}
+
+TEST(Variety, SomeSeedsHaveOneCrowdedWorkloadOrManyFaultsOfFewKinds) {
+  Scenario scenario = small_scenario();
+  scenario.faults.clear();
+  for (WorkloadSpec& spec : scenario.workloads) spec.keys = {2, 20};
+  scenario.swarm = {.count = {2, 14}, .squeeze_ppm = 0, .moments = 0, .variety_ppm = 1'000'000};
+  int long_faults = 0;
+  for (std::uint64_t seed = 0; seed < 40; ++seed) {
+    KeyedRandom random(seed);
+    const Scenario drawn = draw(scenario, random);
+    const WorkloadSpec crowd =
+        std::ranges::max(drawn.workloads, {}, [](const auto& spec) { return spec.clients.low; });
+    EXPECT_GE(crowd.clients.low, 6);
+    EXPECT_EQ(crowd.keys, 2);
+    std::multiset<FaultKind> kinds;
+    for (const Fault& one : drawn.faults) {
+      const bool is_extra = needs_moments(one) || one.kind == FaultKind::kDiskCallError;
+      if (!is_extra) kinds.insert(one.kind);
+    }
+    EXPECT_LE(std::set(kinds.begin(), kinds.end()).size(), 4U);
+    const bool has_one_long_fault =
+        drawn.faults.size() == 1 && drawn.faults[0].duration > seconds(15);
+    long_faults += has_one_long_fault ? 1 : 0;
+    EXPECT_TRUE(kinds.size() >= 4 || has_one_long_fault);
+  }
+  EXPECT_GT(long_faults, 0);
 }
 
 TEST(Variety, ADrawnScenarioIsAGoodFile) {

@@ -7,6 +7,8 @@
 
 #include "nodes/base/hash.h"
 #include "nodes/controller/node.h"
+#include "nodes/raft/membership.h"
+#include "nodes/raft/quorum.h"
 
 namespace plumbline::scenarios::api {
 namespace {
@@ -15,6 +17,8 @@ using controller::Needs;
 using namespaces::Command;
 
 constexpr std::size_t kShownBytesMax = 300;
+// Without faults, a leader learns of a member's disk and acts on that within this time.
+constexpr Duration kSpaceKnownWithin = seconds(1);
 
 std::uint64_t hash_token(const access::Token& token) {
   std::uint64_t hash = hash_bytes(token.name + token.digest);
@@ -88,12 +92,17 @@ Audit::Audit(sim::Simulation& simulation, const Scenario& scenario, Recorder& re
   recorder.reference() = this;
 }
 
-void Audit::observe(NodeId node) {
-  const auto& member = static_cast<const controller::Node&>(*simulation_.node(node));
+void Audit::observe(NodeId node, const replica::Replica& running) {
+  const auto& member = static_cast<const controller::Node&>(running);
   const replica::Group& group = *member.group(member.options().group);
   const raft::Raft& core = *group.core();
   if (core.role() == raft::Role::kLeader && group.has_replayed())
     terms_.try_emplace(core.term(), Leadership{simulation_.now()});
+  if (group.disk_is_full()) {
+    full_until_[member.options().log.identity.node] =
+        scenario_.faults.empty() ? simulation_.now() + kSpaceKnownWithin : TrueTime::never();
+  }
+  if (core.role() == raft::Role::kLeader) note_space(group);  // this event may also commit a tick
   while (core.base().index.value <= model_.last() && model_.last() < core.commit().value)
     commit(core.entry(LogIndex(model_.last() + 1)));
   const Index applied = group.applied().value;
@@ -116,6 +125,25 @@ void Audit::note_stall(NodeId node, Index applied, bool waits) {
   if (!waits || applied != last.applied) last = {now, applied};
 }
 
+// docs/operating/disks.md: the leader drops history only while no majority has space, and only as
+// long as the history has a delete.
+void Audit::note_space(const replica::Group& leader) {
+  const TrueTime now = simulation_.now();
+  if (leader.disk_is_full() || leader.slows_writers()) held_back_at_ = now;
+  if (full_until_.empty()) return;
+  const raft::Raft& core = *leader.core();
+  raft::Voters with_space;
+  if (!leader.disk_is_full()) with_space.push_back(core.self());
+  for (const raft::Progress& peer : core.leading()->peers) {
+    const bool is_full = full_until_[raft::node_of(core.configuration(), peer.id)] >= now;
+    if (!is_full && !peer.silent && !peer.in_doubt) with_space.push_back(peer.id);
+  }
+  if (!raft::is_quorum(core.configuration(), with_space)) short_at_ = held_back_at_ = now;
+  const Index applied = std::min<Index>(leader.applied().value, model_.last());
+  if (short_at_ >= now - kSpaceKnownWithin && model_.at(applied).forgotten < last_delete_)
+    may_drop_until_[core.term()] = core.last_index().value;
+}
+
 void Audit::commit(const raft::Entry& logged) {
   Entry& entry = entries_.emplace_back(Entry{simulation_.now(), logged.term});
   if (logged.kind != raft::EntryKind::kCommand) return model_.skip();
@@ -131,10 +159,16 @@ void Audit::commit(const raft::Entry& logged) {
       entry.answer.revision > before.revision || model_.now().tokens != before.tokens;
   if (entry.answer.status == 200 && has_effect && permits_.contains(entry.fingerprint))
     withdraw(*command);
+  for (const Version* const one : model_.changes("", before.revision, model_.now().revision)) {
+    if (!one->value) last_delete_ = one->revision;
+  }
   if (command->kind != Command::Kind::kTick) return;
+  const bool may_drop = command->tick.history_bytes < options_.history_bytes &&
+                        model_.last() <= may_drop_until_[entry.term] &&
+                        may_lack_space(entry.committed);
   if (command->tick.history_age != options_.history_age ||
-      (command->tick.history_bytes != options_.history_bytes && !may_lack_space(entry.committed))) {
-    recorder_.object(kMembers, "the leader shortens the history by other limits than its options");
+      (command->tick.history_bytes != options_.history_bytes && !may_drop)) {
+    recorder_.object(kMembers, "the leader drops more history than options and full disks allow");
   }
 }
 
@@ -198,7 +232,9 @@ Duration Audit::expired_at(TrueTime time) const {
   // The clock stands while the store takes no writes, and until the leader has noticed their
   // return.
   const TrueTime shortly_before = last.committed - seconds(1);
-  if (may_lack_space(shortly_before) || stalled_at_ >= shortly_before) return {};
+  if (stalled_at_ >= shortly_before ||
+      (held_back_at_ >= shortly_before && may_lack_space(shortly_before)))
+    return {};
   const bool runs_on =
       last.clock_runs && last.term == terms_.rbegin()->first && last.term == entries_.back().term;
   const Duration since = time - last.committed;

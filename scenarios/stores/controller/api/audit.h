@@ -11,6 +11,7 @@
 #include "nodes/controller/guard.h"
 #include "nodes/controller/options.h"
 #include "nodes/raft/types.h"
+#include "nodes/replica/replica.h"
 #include "scenarios/stores/controller/api/model.h"
 #include "scenarios/workload/workload.h"
 #include "sim/world.h"
@@ -65,7 +66,7 @@ class Audit {
   Audit& operator=(const Audit&) = delete;
 
   // After each event of a member that has recovered its log.
-  void observe(NodeId node);
+  void observe(NodeId node, const replica::Replica& running);
 
   const Model& model() const { return model_; }
   const Entry& entry(Index index) const { return entries_.at(index); }
@@ -107,6 +108,7 @@ class Audit {
   };
 
   void note_stall(NodeId node, Index applied, bool waits);
+  void note_space(const replica::Group& leader);
   void commit(const raft::Entry& logged);
   void check_clock(const namespaces::Command& command, Entry& entry);
   void check_summary(NodeId node, Index applied, const namespaces::Summary& summary);
@@ -122,8 +124,13 @@ class Audit {
   std::map<Term, Leadership> terms_;
   std::map<NodeId, Index> checked_;
   std::map<NodeId, Advance> advances_;
-  std::optional<TrueTime> stalled_at_;    // when a leader's log was last seen to stand still
-  std::map<std::uint64_t, int> permits_;  // by fingerprint
+  std::optional<TrueTime> stalled_at_;     // when a leader's log was last seen to stand still
+  std::map<std::uint64_t, int> permits_;   // by fingerprint
+  std::map<NodeId, TrueTime> full_until_;  // as far as a leader can know
+  std::optional<TrueTime> short_at_;       // when a leader last had no majority with space
+  std::optional<TrueTime> held_back_at_;   // the same, or it refused or slowed writes for space
+  std::map<Term, Index> may_drop_until_;   // ticks up to this entry may drop history for space
+  Revision last_delete_;
 };
 
 // Null unless the run is simulated and has the workload.

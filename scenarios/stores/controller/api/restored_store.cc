@@ -57,7 +57,8 @@ class RestoredStore {
           {world, slot_, recorder_, simulation_.random(), scenario_, servers_, is_over_});
     });
     simulation_.set_after_event([this](NodeId node) {
-      if (audit_ && node == kMember && replica_of(simulation_, node)) audit_->observe(node);
+      if (audit_ && node == kMember && replica_of(simulation_, node))
+        audit_->observe(node, *replica_of(simulation_, node));
     });
     while (!audit_) {
       if (has_tried_damaged_) simulation_.kill(kMember);

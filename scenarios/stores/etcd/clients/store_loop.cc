@@ -39,14 +39,13 @@ bool StoreLoop::may_read_locally() const {
 }
 
 void StoreLoop::operate(Yield& yield, std::uint64_t /*n*/) {
-  chosen_ = draw("workload.key", keys());
+  chosen_ = draw_key(operation());
   act(yield);
 }
 
 StoreLoop::KvRequest StoreLoop::put(std::uint64_t number, int part) const {
   std::string value = std::to_string(unique_number()) + "/" + std::to_string(part);
-  const auto padding_max = static_cast<std::uint64_t>(context_.slot.spec.value_bytes.low);
-  value.append(hash_name(value.c_str()) % (padding_max + 1), kPadding);
+  value.append(context_.slot.padding().size_for(hash_name(value.c_str())), kPadding);
   return {.kind = RequestKind::kPut, .keys = {key(number), {}}, .value = value};
 }
 

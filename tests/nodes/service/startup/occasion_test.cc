@@ -56,5 +56,21 @@ TEST(Occasion, EmptiedNodeWaitsForListedNodesOnlyIfItsClusterHasNeverServed) {
   EXPECT_EQ(origin_after_restart(origin_that_awaits(3)).listed(), 3U);
 }
 
+TEST(Occasion, FailedReadDoesNotHideAnInterruptedRestore) {
+  sim::Simulation simulation{sim::Options()};
+  simulation.add_node(NodeId(1), "n1", [&](World& world) {
+    wire::OriginFile file;
+    file.set_is_restoring(true);
+    EXPECT_TRUE(replica::write_origin_file(Yield::never(), world.disk, file));
+    simulation.set_disk_faults(NodeId(1), {.read_error_ppm = 1'000'000});
+    EXPECT_FALSE(prepare_start(world, {}, {.listen = {}}));
+    simulation.set_disk_faults(NodeId(1), {});
+    EXPECT_TRUE(replica::read_origin_file(Yield::never(), world.disk).is_restoring());
+    return std::make_unique<Node>();
+  });
+  simulation.start(NodeId(1));
+  EXPECT_TRUE(simulation.is_up(NodeId(1)));
+}
+
 }  // namespace
 }  // namespace plumbline::startup

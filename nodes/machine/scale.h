@@ -12,10 +12,11 @@ class Yield;
 
 namespace plumbline::machine {
 
-// Why a command needs disk space although it may store no new data.
+// Why a command may need more disk space than the reserve covers.
 enum class Demand : std::uint8_t {
   kNone,        // It writes about its own length, which the reserve covers. It is not weighed.
   kPassing,     // It needs the space only while it is applied.
+  kWrite,       // It adds much data, and leaves the share of deletes as it is.
   kDelete,      // It takes space until a cleanup.
   kCompaction,  // It takes none, and lets a cleanup begin.
   kCleanup,     // It takes space until the files are rewritten, which then frees more.

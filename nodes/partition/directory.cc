@@ -4,6 +4,7 @@
 #include <array>
 #include <set>
 
+#include "nodes/base/ledger_marks.h"
 #include "nodes/partition/placement/life_cycle.h"
 
 namespace plumbline::partition {
@@ -149,8 +150,8 @@ void Directory::set_state(GroupId group, mkv::State state) {
   if (state == mkv::RETIRED) states_.erase(group);
   if (state != mkv::PROXY) return;
   const Instant end = context_.after(context_.options.proxy_time);
-  retirements_[group] =
-      context_.world.tasks.call_at(end, [this, group] { set_state(group, mkv::RETIRED); });
+  retirements_[group] = context_.world.tasks.call_at(
+      end, [this, group, counted = marks::hold("long timers")] { set_state(group, mkv::RETIRED); });
 }
 
 }  // namespace plumbline::partition

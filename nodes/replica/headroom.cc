@@ -152,7 +152,6 @@ bool Headroom::is_current(Term term) const {
 }
 
 void Headroom::charge(std::uint64_t bytes) {
-  charged_ += bytes;
   if (charges_.empty()) charges_.emplace_back();
   charges_.push_back({group_.core()->last_index().next(), charges_.back().sum + bytes});
   // Only a member that lags by more than these is then overrated.
@@ -190,6 +189,7 @@ Reply Headroom::admit(Yield& yield, BytesView command, Demand demand) {
     // Otherwise another command has been admitted meanwhile.
     if (weight->bytes > room_for(demand)) continue;
     if (demand != Demand::kPassing) charge(weight->bytes);
+    if (demand != Demand::kPassing && demand != Demand::kWrite) charged_ += weight->bytes;
     return {};
   }
   return {.how = Ended::kNotLeader, .leader = group_.leader_node()};

@@ -36,6 +36,8 @@ std::optional<std::string> find_held_for_requests(const sim::Holdings& held) {
 sim::Holdings read_books(const SimCluster& cluster, NodeId node) {
   const sim::Simulation& simulation = cluster.simulation();
   sim::Holdings held = simulation.holdings(node);
+  // These are meant to outlast the requests that have set them.
+  held["timers"] -= std::min(held["timers"], std::exchange(held["long timers"], 0));
   held[kOfNodes] = held[kOfClients] = 0;
   for (const NodeId peer : simulation.connections_of(node))
     ++held[peer.value >= SimCluster::kFirstClient && !simulation.is_up(peer) ? kOfClients
@@ -188,9 +190,11 @@ void RestCheck::look(TrueTime until) {
   const bool waits = may_run_out && cluster_.scenario().reload;
   std::optional<Violation> unrest;
   for (const auto& [node, books] : books_) {
-    if (!unrest && (!waits || cluster_.now() >= until)) unrest = find_unrest(node, books.held);
+    if (!unrest) unrest = find_unrest(node, books.held);
   }
-  if (unrest ? cluster_.now() < until : waits)
+  // Background work that begins while this waits has as long as any other.
+  if (!unrest) rested_at_ = cluster_.now();
+  if (unrest ? cluster_.now() < std::max(until, rested_at_ + kRestWithin) : waits)
     return cluster_.at(cluster_.now() + kLookAtBooksEvery, [this, until] { look(until); });
   violation_ = unrest;
   is_done_ = true;

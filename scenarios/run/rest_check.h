@@ -53,6 +53,7 @@ class RestCheck {
   SimCluster& cluster_;
   std::optional<TrueTime> idle_since_;
   std::set<NodeId> were_idle_;
+  TrueTime rested_at_;
   bool has_restarted_clients_ = false;
   bool has_begun_ = false;
   bool is_done_ = false;

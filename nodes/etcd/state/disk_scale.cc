@@ -82,7 +82,9 @@ Demand DiskScale::demand_of(BytesView command, bool is_tight) const {
   const std::optional<mvcc::Operation> operation = keys_changed_by(request);
   const bool counts =
       operation && (mvcc::is_open_ended(*operation) || (is_tight && !may_add_data(request)));
-  return counts ? Demand::kDelete : Demand::kNone;
+  if (counts) return Demand::kDelete;
+  // Long keys take up to four times their length, and the reserve counts on one write buffer.
+  return operation && 4 * command.size() > options_.flush_bytes ? Demand::kWrite : Demand::kNone;
 }
 
 Result<machine::Weight> DiskScale::weigh(Yield& yield, BytesView command,

@@ -1,6 +1,7 @@
 #include "scenarios/stores/procedures/console.h"
 
 #include <algorithm>
+#include <map>
 
 #include "nodes/base/parse_number.h"
 #include "nodes/client/admin.h"
@@ -69,15 +70,21 @@ Overview Console::status() {
 void Console::rebuild_full_laggard() {
   if (site.kind.is_ring()) return;
   std::vector<Machine*> full;
-  bool lags = false;
+  std::map<std::uint32_t, std::uint64_t> lags;  // in partitions, which their leaders report
+  std::optional<wire::Status> own;
   for (Machine* const one : site.in_service()) {
     const std::optional<wire::Status> status = ask_status(*one);
+    if (status) {
+      for (const wire::Status::Lag& lag : status->hosted_lags()) lags[lag.node()] += lag.entries();
+    }
     if (status && !status->disk_full()) continue;
     full.push_back(one);
-    // One that needs a snapshot must rebuild itself.
-    lags = status && status->is_behind() && status->space_wanted() == 0;
+    own = status;
   }
-  if (full.size() != 1 || !lags) return full_laggard_.reset();
+  // One that needs a snapshot must rebuild itself.
+  if (full.size() != 1 || !own || own->space_wanted() != 0 ||
+      !(own->is_behind() || lags[own->node()] != 0))
+    return full_laggard_.reset();
   Machine& machine = *full.front();
   if (!full_laggard_ || full_laggard_->first != machine.id) full_laggard_ = {machine.id, now()};
   if (now() < full_laggard_->second + seconds(8)) return;

@@ -175,6 +175,13 @@ std::vector<Allowance> allowances_of(const std::string& store) {
            {.name = "a backup takes two round trips for each key, because pages hold only one",
             .forms = {"GET /v1/backup"},
             .applies = has_below("page_bytes", 64),
+            .reasons = {why::kLate}},
+           {.name = "a write is offered again, because the queue of a disk holds only a few",
+            .forms = {"POST /kv", "DELETE /kv"},
+            .applies =
+                [](const Scenario& drawn) {
+                  return has_values_of(drawn, (1 << drawn.option("waiting_bytes_log2")) / 4);
+                },
             .reasons = {why::kLate}}};
   // Rights are checked for each page, and the status has left with the first.
   if (store == "controller")

@@ -60,6 +60,14 @@ void Context::set_time(GroupId group, mkv::Command& command) const {
   if (command.time() < now) pipeline::add_to_ttls(command, now - command.time());
 }
 
+// After a start, the registry may know its protocol only when it has a leader. Until then, a
+// partition that is ahead of the clocks would count new TTLs from its last write.
+bool Context::follows_clock(GroupId group) const {
+  if (has_protocol_2()) return true;
+  const std::shared_ptr<Part> part = parts->find(group);
+  return has_followed_clock || (part != nullptr && part->state().ahead() != 0);
+}
+
 void Context::inform(std::string text) const {
   if (node.options().notice) node.options().notice({Notice::Level::kInfo, std::move(text)});
 }

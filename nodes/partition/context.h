@@ -44,6 +44,8 @@ struct Context {
   Duration refused_for = {};       // the node has lately refused its clients for so long
   std::set<GroupId> lagging = {};  // partitions that had keys with a TTL then
 
+  bool has_followed_clock = false;  // in a command that it has applied since its start
+
   // This node's copy, which may lag.
   const placement::Registry& registry() const;
   Instant after(Duration time) const { return world.clock.now() + time; }
@@ -58,6 +60,8 @@ struct Context {
   void set_time(GroupId group, mkv::Command& command) const;
   // All members know what command.proto marks with "protocol 2".
   bool has_protocol_2() const { return node.group(kRegistryGroup)->protocol() >= 2; }
+  // Whether the commands of this partition may use that protocol's rule for its time.
+  bool follows_clock(GroupId group) const;
   void inform(std::string text) const;
   void warn(std::string text) const;
   mkv::Reply reply_with_position(const mkv::GroupState& state) const;

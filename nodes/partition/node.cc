@@ -50,9 +50,14 @@ struct Components {
       directory.learn(part.shape());
       transactions.watch(part);
     };
+    const auto on_apply = [this](LogIndex index, const mkv::GroupState& state,
+                                 const mkv::Command& command, const pipeline::Effects& effects) {
+      context.has_followed_clock |= command.follows_clock();
+      if (context.options.on_apply) context.options.on_apply(index, state, command, effects);
+    };
     const Options& own = context.options;
     context.parts = std::make_shared<Parts>(world, node, own.make_store(world),
-                                            Parts::Ports{own.functions, own.on_apply, on_change});
+                                            Parts::Ports{own.functions, on_apply, on_change});
     add_monitoring(front, context, directory, router);
     add_backup_route(front.http(), context, directory, router);
     front.attach(node);

@@ -183,8 +183,8 @@ mkv::Reply Reads::read(Yield& yield, GroupId group, const mkv::Call& call, Insta
       break;
     }
     const mkv::GroupState& state = at->record->state();
-    const bool restarts_time =
-        first_expiry != UINT64_MAX && pipeline::is_stalled(state, now) && context_.has_protocol_2();
+    const bool restarts_time = first_expiry != UINT64_MAX && pipeline::is_stalled(state, now) &&
+                               context_.follows_clock(group);
     const bool must_write = restarts_time || first_expiry <= pipeline::time_in(state, now);
     if (!must_write || has_written) return std::move(*reply);
     at.reset();  // a store in memory copies itself for a commit while it has a view

@@ -114,7 +114,7 @@ mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Inst
   command.set_version(pipeline::kCommandVersion);
   command.set_staged_for(shape.version());
   context_.set_time(group, command);
-  command.set_follows_clock(context_.has_protocol_2());
+  command.set_follows_clock(context_.follows_clock(group));
   replica::Reply ended =
       replica::wait_for(yield, context_.world, deadline, [&](replica::Done done) {
         staged.proposal = {Blob(command.SerializeAsString()), std::move(done)};

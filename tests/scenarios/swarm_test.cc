@@ -73,6 +73,7 @@ TEST(Swarm, RangesAreFixedWithinTheirBoundsAndSpreadsStayWithin) {
   Scenario scenario = suite("default/general");
   // A workload that is off would change the paths of the later ones.
   for (WorkloadSpec& workload : scenario.workloads) workload.on_ppm = 1'000'000;
+  scenario.swarm->variety_ppm = 0;  // which leaves the ranges on purpose
   std::map<std::string, Range> allowed;
   for_each_range(scenario,
                  [&](const std::string& path, Range& range, Drawn) { allowed[path] = range; });
@@ -190,7 +191,11 @@ TEST(Swarm, FaultsEndBeforeTheQuietTimeAndIdsAreUnique) {
       if (!scenario.swarm) continue;
       const std::int64_t single_damages =
           scenario.swarm->damage_once ? scenario.cluster.nodes.high / 2 + 2 : 0;
-      EXPECT_LE(static_cast<std::int64_t>(one.faults.size()),
+      const std::int64_t in_windows = std::ranges::count_if(one.faults, [](const Fault& fault) {
+        return fault.trigger && fault.trigger->holds_task;
+      });
+      EXPECT_LE(in_windows, scenario.swarm->variety_ppm ? 2 * 24 : 0);
+      EXPECT_LE(std::ssize(one.faults) - in_windows,
                 static_cast<std::int64_t>(scenario.faults.size()) + scenario.swarm->count.high +
                     scenario.swarm->moments.value_or(kDefaultMoments).high +
                     scenario.swarm->stay.high + single_damages +
@@ -274,12 +279,15 @@ TEST(Swarm, WhatStaysAndWhatIsDamagedSpareAMajority) {
   scenario.swarm->on_ppm = 900'000;
   scenario.cluster.nodes = 5;
   int staying = 0;
-  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+  for (std::uint64_t seed = 0; seed < 400; ++seed) {
+    // A varied seed may have no kind of fault that can stay.
+    const bool varies = seed >= 200;
+    scenario.swarm->variety_ppm = varies ? 500'000 : 0;
     const Scenario one = drawn(scenario, seed);
     EXPECT_EQ(problem_of(one), "") << seed;
     std::set<std::uint32_t> lost;
     for (const Fault& fault : one.faults) {
-      staying += fault.stays ? 1 : 0;
+      staying += fault.stays && !varies ? 1 : 0;
       if (!fault.stays && !may_cost_the_node(fault.kind)) continue;
       for (const std::uint32_t node : fault.stays ? outside_of(fault) : fault.nodes)
         lost.insert(node);

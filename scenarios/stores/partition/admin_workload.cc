@@ -316,6 +316,8 @@ class PartitionAdmin final : public ChoosingLoop {
     reset.set_group(UINT32_MAX);
     reset.set_accept_loss(true);
     drain.set_node(kNoSuchNode);
+    drain.set_force(split.keys_size() != 0);  // no consent makes it a member
+    drain.set_accept_loss(drain.force());
     return pick(
         std::array<ControlRequest, 7>{split, move, remove, promotion, snapshot, reset, drain});
   }

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "scenarios/cluster/moments.h"
+#include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/swarm/swarm.h"
 #include "scenarios/swarm/swarm_variety.h"
@@ -66,7 +67,8 @@ TEST(Variety, SomeSeedsHaveOneCrowdedWorkloadOrManyFaultsOfFewKinds) {
     const bool has_one_long_fault =
         drawn.faults.size() == 1 && drawn.faults[0].duration > seconds(15);
     long_faults += has_one_long_fault ? 1 : 0;
-    EXPECT_TRUE(kinds.size() >= 4 || has_one_long_fault);
+    const bool must_spare_majority = std::ranges::all_of(kinds, may_cost_the_node);
+    EXPECT_TRUE(kinds.size() >= 4 || has_one_long_fault || must_spare_majority) << seed;
   }
   EXPECT_GT(long_faults, 0);
 }

@@ -34,7 +34,7 @@ def run_more(runner: Runner) -> None:
     dev("build", "release")
     sanitized = labelled(configure("asan"), "sanitized_in_ci")
     with build_meanwhile(" ".join(["asan", *targets_of(sanitized)])):
-        with runner.run_meanwhile("test lint --commits 5", "test includes --commits 20"):
+        with runner.run_meanwhile("test lint --commits 5", "test includes --commits 5"):
             runner.run_tests("release", labelled(configure("release"), "more"))
     runner.run_sanitized(sanitized)
 

@@ -5,11 +5,13 @@ set(tiers release tidy first more)
 set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   # These are slow, and mostly repeat what the tests after each # show.
   .*_bench # test_bench_load
+  bin_checkouts_Servers # bin_checkouts_Nodes, harness_findings_Replays
   check_pages_in_a_browser # test_reports, diagram_in_a_browser
   console_connections # console_current, front_tls, front_web
   etcd_long_commands # etcd_etcdctl
   front_patience_LongLink # front_patience_SlowDisk
   harness_one_line_OwnWorkload # the other cases of harness_one_line, harness_scripts
+  harness_published_Short # crash_points_commands_Bugs
   harness_services_Example # harness_tutorials_Short, harness_services_Compose, common_images_Short
   harness_shrinks_Cuts # harness_shrinks_Why
   harness_simulated_Plumbd # the other cases of harness_simulated
@@ -18,6 +20,7 @@ set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   operating_emptying_Short # operating_full_store, suite_full-disks
   operating_equal_volumes_Short # operating_full_store, suite_full-disks
   operating_full_volume partition_small_volumes # operating_full_store, suite_full-disks
+  operating_missing_files # suite_missing-files
   operating_healing # operating_bootstrap, suite_mistakes
   "operating_(one_store|strangers)_(Controller|Partitions)" # the same tests of the other stores
   "operating_(default_start|new_cluster|new_identity)_(Controller|Partitions)" # the same
@@ -26,6 +29,8 @@ set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   packaging_recipes # packaging_nights
   plumbctl_silence_Named # the other cases of plumbctl_silence
   testbed_explorer # test_scenarios, testbed_daily
+  tiny_stores_crashes_Points # crash_points_commands_Bugs, tiny_stores_crashes_AtCalls
+  tiny_stores_faults # harness_one_line_Faults
   tiny_stores_races_Short # races_Short, stacks_races_Short
   tiny_stores_bugs_Short) # harness_verdicts_Some, and the other tests of tiny_stores
 set(tidy "tidy_(banned_calls|dependencies|requirements|style|wording)" test_plants)

@@ -87,6 +87,7 @@ class WholeBackup {
                                          "the partitions are changing; repeat the request")};
   }
 
+  // Empty if a merge has ended one of them meanwhile.
   Result<std::vector<mkv::Reply>> ask_groups(Yield& yield, mkv::Call::Kind kind) {
     const std::vector<mkv::Partition> ranges = directory_.describe_all();
     std::vector<mkv::Call> calls;
@@ -94,6 +95,8 @@ class WholeBackup {
     std::vector<mkv::Reply> replies = router_.send_all(yield, calls);
     for (std::size_t i = 0; i < replies.size(); ++i) {
       if (replies[i].fate() == mkv::Reply::DONE) continue;
+      if (directory_.group_of(ranges[i].start()).value != ranges[i].group())
+        return std::vector<mkv::Reply>();
       const std::string& why = replies[i].detail();
       return Error{
           Errc::kRefused,

@@ -36,8 +36,29 @@ struct CycleEdge {
   std::uint64_t to = 0;
   std::string kind;  // "ww", "wr", "rw", "session" or "real time".
   std::string why;   // "#1 appended 5 to key x and #2 read it".
+  // The steps of the two transactions that make the edge. Edges of time have none.
+  std::optional<std::uint64_t> from_step = {};
+  std::optional<std::uint64_t> to_step = {};
 
   friend bool operator==(const CycleEdge&, const CycleEdge&) = default;
+};
+
+// A read or write of a transaction, by its position among the arguments.
+struct CitedStep {
+  std::uint64_t operation = 0;
+  std::uint64_t step = 0;
+
+  friend auto operator<=>(const CitedStep&, const CitedStep&) = default;
+};
+
+// A part of a proof about transactions: why one version of a key is older than another, or the
+// cycle of one case.
+struct Lemma {
+  std::string claim;             // "key 1 had 1 before 2", or "if key 1 had 1 before 2".
+  std::vector<CycleEdge> edges;  // A path or a cycle. It is empty if a read shows the claim.
+  std::vector<CitedStep> cited;  // What it rests on, besides the ends of the edges.
+
+  friend bool operator==(const Lemma&, const Lemma&) = default;
 };
 
 // A valid order of some of the operations on an object that is not linearizable. It agrees with
@@ -90,6 +111,11 @@ struct Report {
   std::vector<std::uint64_t> undecided;
   // The dependency cycle, if one is the proof. Each edge begins where the one before it ends.
   std::vector<CycleEdge> cycle;
+  // The steps of transactions on which the sentence rests, besides the ends of those edges.
+  std::vector<CitedStep> cited;
+  // What the cycle relies on. A proof by cases has no `cycle`, and its first lemma is the case that
+  // gives the anomaly its name.
+  std::vector<Lemma> lemmas;
   // For a violation of linearizability: how far a valid order gets.
   std::optional<ValidOrder> valid_order;
   // Further findings of this topic, which have no report of their own.

@@ -26,6 +26,7 @@ class Contrast {
 
   // Adds what the operation writes and shows.
   void add(const Operation& operation);
+  void add(const Value* value) { values_.push_back(value); }
 
   // Like to_text(). A list also keeps the place where it first differs from each other list, and
   // the elements that are among the values. A string keeps its first difference from another.

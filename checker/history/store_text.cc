@@ -134,17 +134,6 @@ std::string lease_ttl_text(const Value& lease, const Value& seconds) {
          " s";
 }
 
-std::string contrasted_step_text(const Operation& txn, std::size_t i, const Contrast& contrast) {
-  const Value::List& step = txn.arguments[i].list();
-  const std::string key = step_key_text(step[1]);
-  if (step[0].text() != "r") {
-    return (step[0].text() == "w" ? "write(" : "append(") + key + ", " + contrast.text(step[2]) +
-           ")";
-  }
-  return "read(" + key +
-         (txn.results.empty() ? ")" : ") = " + contrast.text(txn.results[i].list()[2]));
-}
-
 }  // namespace
 
 std::string step_key_text(const Value& key) {
@@ -153,8 +142,15 @@ std::string step_key_text(const Value& key) {
   return number || !key.is_string() ? "key " + text : text;
 }
 
-std::string txn_step_text(const Operation& txn, std::size_t i) {
-  return contrasted_step_text(txn, i, {});
+std::string txn_step_text(const Operation& txn, std::size_t i, const Contrast& contrast) {
+  const Value::List& step = txn.arguments[i].list();
+  const std::string key = step_key_text(step[1]);
+  if (step[0].text() != "r") {
+    return (step[0].text() == "w" ? "write(" : "append(") + key + ", " + contrast.text(step[2]) +
+           ")";
+  }
+  return "read(" + key +
+         (txn.results.empty() ? ")" : ") = " + contrast.text(txn.results[i].list()[2]));
 }
 
 std::string kv_request_text(const Value& request) {
@@ -180,7 +176,7 @@ std::optional<std::string> store_call_text(const Operation& op, const Contrast& 
     case Function::kWatch: return kv_request_text(arguments[0]);
     case Function::kTxn:
       return call(list_items(arguments.size(), kStepsPrinted, ", ",
-                             [&](std::size_t i) { return contrasted_step_text(op, i, contrast); }));
+                             [&](std::size_t i) { return txn_step_text(op, i, contrast); }));
     case Function::kTransfer:
       return call(to_text(arguments[2]) + " from account " + to_text(arguments[0]) + " to " +
                   to_text(arguments[1]));

@@ -14,7 +14,7 @@ namespace plumbline::checker {
 // The key of a transaction's step: x, or "key 10" if it could be mistaken for a value.
 std::string step_key_text(const Value& key);
 // Step `i` of a transaction: "append(x, 5)", "read(x) = [5]". REQUIRES: `txn` has no fault.
-std::string txn_step_text(const Operation& txn, std::size_t i);
+std::string txn_step_text(const Operation& txn, std::size_t i, const Contrast& contrast = {});
 // "put(a, 1, lease 7)", "range(prefix a/)". REQUIRES: it is a request or watch without a fault.
 std::string kv_request_text(const Value& request);
 

@@ -47,16 +47,17 @@ struct CycleEdge {
 struct CitedStep {
   std::uint64_t operation = 0;
   std::uint64_t step = 0;
+  std::string text;  // "read(x) = [1, 2]". A long value keeps the part that the proof is about.
 
-  friend auto operator<=>(const CitedStep&, const CitedStep&) = default;
+  friend bool operator==(const CitedStep&, const CitedStep&) = default;
 };
 
 // A part of a proof about transactions: why one version of a key is older than another, or the
 // cycle of one case.
 struct Lemma {
   std::string claim;             // "key 1 had 1 before 2", or "if key 1 had 1 before 2".
-  std::vector<CycleEdge> edges;  // A path or a cycle. It is empty if a read shows the claim.
-  std::vector<CitedStep> cited;  // What it rests on, besides the ends of the edges.
+  std::vector<CycleEdge> edges;  // A path or a cycle.
+  std::vector<CitedStep> cited;  // The steps on which it rests.
 
   friend bool operator==(const Lemma&, const Lemma&) = default;
 };
@@ -111,7 +112,7 @@ struct Report {
   std::vector<std::uint64_t> undecided;
   // The dependency cycle, if one is the proof. Each edge begins where the one before it ends.
   std::vector<CycleEdge> cycle;
-  // The steps of transactions on which the sentence rests, besides the ends of those edges.
+  // The steps of transactions on which the sentence or the cycle rests.
   std::vector<CitedStep> cited;
   // What the cycle relies on. A proof by cases has no `cycle`, and its first lemma is the case that
   // gives the anomaly its name.

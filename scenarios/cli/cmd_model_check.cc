@@ -378,7 +378,7 @@ void add_model_check(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<ModelArguments>();
   CLI::App* command = app.add_subcommand(
       "model-check",
-      "Check all states that a few Raft cores can reach (docs/testing/model-checking.md)");
+      "Check all states that a few Raft cores can reach (docs/internals/model-checking.md)");
   command->add_option("CORE", arguments->core, "core to check; see --list (default: raft)");
   command->add_option(
       "SCOPE", arguments->scope,

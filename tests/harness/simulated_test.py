@@ -133,11 +133,12 @@ class Plumbd(Simulated):
 
 class Long(Simulated):
     def test_the_commands_of_the_manual(self):
-        page = (SERVERS / "../../docs/testing/simulated-servers.md").read_text("utf-8")
+        page = (SERVERS / "../../docs/testing/any-server.md").read_text("utf-8")
+        section = page.split("## From a script to a shrunk failure\n")[1].split("\n## ")[0]
         self.place.environment["PATH"] = f"{self.place.programs}:{self.place.environment['PATH']}"
         self.place.environment["PLUMBLINE_EXPLAIN"] = "0"
         ran = [self.place.run("sh", "-c", line, text=True, timeout=None)
-               for line in re.findall(r"^\$ (.*)", page, re.M)]
+               for line in re.findall(r"^\$ (.*)", section, re.M)]
         self.assertEqual([one.returncode for one in ran], [PASSED, VIOLATION, VIOLATION, PASSED])
         self.assertIn("unsynced bytes of data/journal", ran[2].stdout)
 

@@ -1,8 +1,8 @@
 """Follows the pages that run programs on simulated hosts: tutorials_test.py PROGRAMS [CLASS].
 
-Each page begins in an empty folder. A block marked `LANGUAGE file PATH` is saved there, and one
-marked `diff file PATH` changes that file. The commands of a block marked `sh test host` run in a
-shell, and must end and print as the page shows. Only the class Long also runs the blocks that are
+Each tutorial begins in an empty folder. A block marked `LANGUAGE file PATH` is saved there, and
+one marked `diff file PATH` changes that file. The commands of a block marked `sh test host` run in
+a shell, and must end and print as the page shows. Only the class Long also runs the blocks that are
 marked `sh test host long`.
 """
 
@@ -17,6 +17,7 @@ from support.pages import FENCE, FILE_MARK, blocks, missing_line, patched
 
 SERVER, PROGRAM, COMPOSE = (f"docs/start/test-a-{name}.md"
                             for name in ("server", "program", "compose-file"))
+SERVER_REFERENCE = "docs/testing/any-server.md"  # goes on with the files of the tutorial
 QUICK = ("sh test host",)
 ALL = (*QUICK, "sh test host long")
 
@@ -59,6 +60,7 @@ class Reader(unittest.TestCase):
 class Short(Reader):
     def test_a_server(self):
         self.follow(SERVER)
+        self.follow(SERVER_REFERENCE)
 
     def test_a_program(self):
         self.follow(PROGRAM)
@@ -66,7 +68,7 @@ class Short(Reader):
     def test_no_other_page_has_such_blocks(self):
         pages = {str(path.relative_to(ROOT)) for path in ROOT.glob("docs/**/*.md")
                  if "```sh test host" in path.read_text("utf-8")}
-        self.assertEqual(pages, {SERVER, PROGRAM, COMPOSE})
+        self.assertEqual(pages, {SERVER, SERVER_REFERENCE, PROGRAM, COMPOSE})
 
     def test_a_page_that_is_wrong_fails(self):
         page = "```text file a\none\ntwo\n```\n```diff file a\n one\n-two\n+three\n```\n"
@@ -84,6 +86,7 @@ class Long(Reader):
 
     def test_a_server(self):
         self.follow(SERVER, ALL)
+        self.follow(SERVER_REFERENCE, ALL)
 
     def test_a_compose_file(self):
         installed = ROOT / "build/conda/docker-compose/bin"  # by `./dev install release`

@@ -15,7 +15,7 @@ class Page(installed.Case):
         user = NOBODY if os.getuid() == 0 else []
         commands = pages.commands_in("docs/testing/any-language.md")
         self.assertGreater(len(commands), 5)
-        for command in [*commands, *pages.commands_in("docs/testing/maelstrom.md")]:
+        for command in commands:
             words = [word.replace("/usr/", f"{self.prefix}/") for word in command.words]
             told = self.call(*user, *words, code=command.exit, PATH=f"{self.prefix}/bin:/usr/bin")
             self.assertIsNone(pages.missing_line(command.shown, told.stdout), told.stdout)

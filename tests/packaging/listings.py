@@ -44,7 +44,7 @@ struct Context {
   Yield& yield;
   testbed::System system;
   testbed::ClientContext context_;
-  NodeId to;
+  NodeId to, voter;
   Message message;
   State mine;
   std::uint64_t index;

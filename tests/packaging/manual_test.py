@@ -45,6 +45,7 @@ FOREIGN_FLAGS = {
 def read_manual(root: Path) -> dict[str, str]:
     """The text of each page, by its path."""
     files = [root / "README.md", root / "docs/internals/many-groups.md",
+             *root.glob("docs/internals/model-checking.md"),  # the manual of a command
              *(file for file in root.glob("docs/**/*.md") if file.parent.name != "internals")]
     # Up to 0.6.0, this section named headers in order to declare them internal.
     return {str(file.relative_to(root)):

@@ -46,9 +46,9 @@ MANUAL_TERMS = [
     (r"going\s+back", 'write "rollback"'),
     (r"night\s+after\s+night", 'write "nightly"'),
 ]
-# The last two are generated from the programs.
+# All but the first are generated from the programs.
 PAGES_OF_NAMES = ("docs/start/glossary.md", "docs/operating/flags.md",
-                  "docs/testing/scenario-reference.md")
+                  "docs/testing/scenario-reference.md", "docs/internals/store-scenarios.md")
 # What readers search for, by the page that they should find.
 SEARCHED = {
     "README.md": ["deterministic simulation", "fault injection", "Jepsen"],

@@ -1,4 +1,4 @@
-"""common_images_test.py PLUMBLINE [CLASS]: the services of docs/testing/common-images.md.
+"""common_images_test.py PLUMBLINE [CLASS]: the services of docs/testing/images.md.
 
 With UNSYNCED=1 in the environment, no entrypoint syncs the files that its service leaves unsynced.
 """

@@ -57,7 +57,7 @@ class Short(Table):
         self.check_correct_stores(1, lambda number: 1 + number)
 
     def test_the_manual_has_the_number(self):
-        page = (ROOT / "docs/testing/simulated-servers.md").read_text("utf-8")
+        page = (ROOT / "docs/testing/any-server.md").read_text("utf-8")
         count = sum(map(len, BUGS.values()))
         self.assertIn(f"find {count} of {count} ", page)
 

@@ -266,6 +266,10 @@ class UsersText(Case):
             self.assertIn(f"{line} is accepted, but matches no failure", told)
 
 
+def tables_in(markdown):
+    return dict(re.findall(r"^## (.*)\n\n((?:\|.*\n)+)", markdown, re.M))
+
+
 class Scenarios(Case):
     def test_the_smallest_scenario_is_useful_and_green(self):
         page = (ROOT / "docs/testing/simulating.md").read_text("utf-8")
@@ -287,9 +291,13 @@ class Scenarios(Case):
     def test_the_list_the_schema_and_the_manual_agree(self):
         schema = (ROOT / "scenarios/scenario.schema.json").read_text("utf-8")
         self.assertEqual(self.plumbline("list", "--format=schema", code=0), schema)
-        page = (ROOT / "docs/testing/scenario-reference.md").read_text("utf-8")
-        self.assertEqual(self.plumbline("list", "--format=markdown", code=0),
-                         page[page.index("## Systems"):])
+        pages = [(ROOT / "docs" / page).read_text("utf-8")
+                 for page in ("testing/scenario-reference.md", "internals/store-scenarios.md")]
+        printed = tables_in(self.plumbline("list", "--format=markdown", code=0))
+        # tests/tidy/name_tables_test.py compares these with the pages that explain them.
+        for system in ("program", "server", "command"):
+            del printed[f"Workloads of {system}"]
+        self.assertEqual(printed, tables_in("".join(pages)))
         listed = json.loads(self.plumbline("list", "--format=json", code=0))
         unexplained = [one for ones in listed.values() for one in ones if not one["meaning"]]
         self.assertEqual(unexplained, [])

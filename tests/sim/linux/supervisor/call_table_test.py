@@ -3,6 +3,7 @@
 With UPDATE=1 in the environment, the test of the manual first writes its page.
 """
 
+import collections
 import os
 import re
 import shlex
@@ -14,6 +15,7 @@ from support.program import ROOT, SKIPPED, given, main
 from support.waiting import SECONDS_MAX
 
 PAGE = ROOT / "docs/testing/system-calls.md"
+FIRST_GENERATED = "## Calls that fail or are refused\n"
 # Makes the calls whose numbers follow. The argument is no descriptor, process or address.
 MAKE_CALLS = """
 import ctypes, sys
@@ -29,11 +31,32 @@ def output_of(*words):
                           timeout=SECONDS_MAX).stdout
 
 
+def list_for_manual(rows):
+    """The part of the page that is generated: calls that can fail, and those that never stop."""
+    def summarize(treatment):
+        can_fail = re.search("fail with|refuse", treatment)
+        return re.sub("model: [^;]*", "model", treatment) if can_fail else "works"
+
+    failing, passing = collections.defaultdict(list), collections.defaultdict(list)
+    for name, _, on_host, on_node in rows:
+        failing[summarize(on_host), summarize(on_node)].append(f"`{name}`")
+        passing[on_host == "pass", on_node == "pass"].append(f"`{name}`")
+    del failing["works", "works"]
+    lines = [FIRST_GENERATED, "| on a host | in a node of `--bin` | calls |", "|---|---|---|"]
+    lines += [f"| {on_host} | {on_node} | {', '.join(names)} |"
+              for (on_host, on_node), names in sorted(failing.items())]
+    lines += ["", "## Calls that always pass\n", "| where | calls |", "|---|---|"]
+    lines += [f"| {where} | {', '.join(passing[key])} |"
+              for where, key in (("everywhere", (True, True)), ("only on a host", (True, False)),
+                                 ("only in a node of `--bin`", (False, True)))]
+    return "\n".join(lines) + "\n"
+
+
 class CallTable(Supervised):
     def setUp(self):
         super().setUp()
-        self.table = output_of(given.print_calls)
-        self.rows = re.findall(r"^\| `(\w+)` \| (\d+) \| (.*) \| (.*) \|$", self.table, re.M)
+        self.rows = re.findall(r"^\| `(\w+)` \| (\d+) \| (.*) \| (.*) \|$",
+                               output_of(given.print_calls), re.M)
 
     def left_to_models(self, column):
         numbers = [row[1] for row in self.rows
@@ -51,10 +74,10 @@ class CallTable(Supervised):
                          "add rows to sim/linux/supervisor/call_table.cc")
 
     def test_the_manual_has_the_table(self):
-        introduction = PAGE.read_text().partition("## Calls\n")[0]
+        page = PAGE.read_text().partition(FIRST_GENERATED)[0] + list_for_manual(self.rows)
         if os.environ.get("UPDATE"):
-            PAGE.write_text(introduction + self.table)
-        self.assertEqual(PAGE.read_text(), introduction + self.table, "run this with UPDATE=1")
+            PAGE.write_text(page)
+        self.assertEqual(PAGE.read_text(), page, "run this with UPDATE=1")
 
     # The supervisor asserts that a handler takes such a call, so these two end early if none does.
     def test_the_models_of_a_node_take_the_calls_of_their_rows(self):

@@ -1,5 +1,5 @@
-// print_calls: the table of system calls, as the part of docs/testing/system-calls.md after its
-// introduction.
+// print_calls: the table of system calls, from which call_table_test.py makes the lists of
+// docs/testing/system-calls.md.
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 // The name of each invariant of a Raft group. Code, tests, reports, plants and documents use these
-// names and no others. I1 to I11 are the ids of docs/internals/requirements.md. Names are terms of
+// names and no others. I1 to I11 are the ids of tests/requirements.md. Names are terms of
 // the Raft thesis; where it has none, the name is the condition.
 namespace plumbline::raft::invariant {
 

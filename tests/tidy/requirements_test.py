@@ -1,4 +1,4 @@
-"""Keeps docs/internals/requirements.md true: each id has a meaning and a check that proves it.
+"""Keeps tests/requirements.md true: each id has a meaning and a check that proves it.
 
 A test, an invariant or a workload that proves a requirement names its id. `git grep -w ID` finds
 them.
@@ -9,7 +9,7 @@ import unittest
 
 import tree
 
-TABLE = "docs/internals/requirements.md"
+TABLE = "tests/requirements.md"
 ID = re.compile(r"\b(?:R-[a-z]+-\d+|I(?:1[01]|[1-9])(?=\b))(?![\w^])")
 ROW = re.compile(r"^\| (?P<id>R-[a-z]+-\d+|I\d+) \| (?P<words>[^|]*) \|$")
 

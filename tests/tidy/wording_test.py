@@ -52,7 +52,7 @@ PAGES_OF_NAMES = ("docs/start/glossary.md", "docs/operating/flags.md",
 # What readers search for, by the page that they should find.
 SEARCHED = {
     "README.md": ["deterministic simulation", "fault injection", "Jepsen"],
-    "docs/internals/finding-bugs.md": ["mutation testing"],
+    "tests/finding-bugs.md": ["mutation testing"],
     "docs/operating/bootstrap.md": ["split brain"],
     "docs/operating/disks.md": ["corruption"],
     "docs/operating/limits.md": ["backpressure"],

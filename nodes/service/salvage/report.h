@@ -8,7 +8,7 @@
 
 namespace plumbline::salvage {
 
-// What `plumbd inspect` prints (docs/operating/recovery.md).
+// What `plumbd inspect` prints (docs/operating/disks.md).
 class Report {
  public:
   explicit Report(const directory::Contents& contents);

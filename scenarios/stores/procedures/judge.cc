@@ -28,7 +28,7 @@ void Judge::object(const char* property, const std::string& sentence) {
 
 std::uint64_t Judge::admit(const Process* process) {
   const std::uint64_t store = process == nullptr ? 0 : process->store();
-  // No node can know that it is a copy of the only voter; docs/operating/lost-disks.md says so.
+  // No node can know that it is a copy of the only voter; docs/operating/disks.md says so.
   if (store == 0 || process->machine().is_lone_clone) return 0;
   if (seen_.insert(store).second) {
     const auto any_has = [&](bool (Process::*fact)() const) {

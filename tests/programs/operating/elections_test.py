@@ -1,6 +1,6 @@
 """Real nodes tell a closed connection from silence: elections_test.py PROGRAMS.
 
-docs/operating/elections.md has the rules, and tests/nodes/replica/hosted checks their times.
+docs/operating/limits.md has the rules, and tests/nodes/replica/hosted checks their times.
 """
 
 import re

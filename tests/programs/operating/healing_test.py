@@ -1,6 +1,6 @@
 """Members of the Raft stores whose disks are emptied or go back in time: healing_test.py PROGRAMS.
 
-docs/operating/lost-disks.md has the rules.
+docs/operating/disks.md has the rules.
 """
 
 import contextlib

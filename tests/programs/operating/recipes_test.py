@@ -22,21 +22,24 @@ WAYS = {"Peer": [(kind, "peer") for kind in STORES] + [("ring", "members-file")]
 
 
 def upgrade(store):
-    [], [check], [backup], [install], [], [], [forbid, list_all, restart] = steps_in(
-        "upgrading.md", "Upgrade")
+    [], [check], [backup], [install], [], [] = steps_in("upgrading.md", "Upgrade")
     store.follow(check + backup)
     store.programs = given.programs
     for machine in store:
         machine.follow(install)
         assert (machine.folder / "programs").resolve() == given.programs
         store.await_whole().write(f"upgraded{machine.number}")
+
+
+def prepare(store):
+    [forbid], [list_all], [restart] = steps_in("backups.md", "Prepare the nodes for a restore")
     for machine in store if store.naming != "join-to" else ():
         machine.follow(forbid + list_all * (store.naming == "grown") + restart)
         store.await_whole()
 
 
 def replace_disk(store):
-    [check], [stop], [own], [heal, start], [] = steps_in("lost-disks.md", "Replace a disk")
+    [check], [stop], [own], [heal, start], [] = steps_in("disks.md", "Replace a disk")
     machine = store.nodes[1]
     machine.set_silent(True)
     insist(store.run, "bash", "-ec", check)
@@ -97,7 +100,7 @@ class Recipes:
                 (machine.folder / "plumbd_0.6.0_amd64.deb").symlink_to(former)
                 (machine.folder / "plumbd_0.7.0_amd64.deb").symlink_to(given.programs)
             store.create().write("first")
-            for recipe in (upgrade, replace_disk, restore, roll_back, upgrade_together):
+            for recipe in (upgrade, prepare, replace_disk, restore, roll_back, upgrade_together):
                 recipe(store)
                 self.assertEqual(store.read(), store.pairs, recipe.__name__)
 

@@ -7,7 +7,7 @@ must appear in the output, in this order; `...` stands for anything, such as a n
 `status` and `members` are repeated until they show it, because a member needs a moment to start or
 to catch up.
 
-Each page is one case: `-k lost_disks` runs docs/operating/lost-disks.md.
+Each page is one case: `-k first_cluster` runs docs/start/first-cluster.md.
 """
 
 import re

@@ -1,5 +1,5 @@
 // Breaks each method, route, frame and task of the five stores in turn, and counts how many of
-// these sabotages the suites notice. See docs/internals/finding-bugs.md.
+// these sabotages the suites notice. See tests/finding-bugs.md.
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Compares what the five stores serve with what their workloads send.
-// docs/internals/finding-bugs.md describes the two files of this test, and how to rewrite them.
+// tests/finding-bugs.md describes the two files of this test, and how to rewrite them.
 
 #include <gtest/gtest.h>
 

@@ -33,7 +33,7 @@ set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
   tiny_stores_faults # harness_one_line_Faults
   tiny_stores_races_Short # races_Short, stacks_races_Short
   tiny_stores_bugs_Short) # harness_verdicts_Some, and the other tests of tiny_stores
-set(tidy "tidy_(banned_calls|dependencies|name_tables|requirements|style|wording)" test_plants)
+set(tidy "tidy_(banned_calls|dependencies|.*_tables|requirements|style|wording)" test_plants)
 set(first test_.* unsent_requests nodes_storage_.* suite_.*
   "released(_data_Sixth)?" operating_day)
 set(more .*)

@@ -1,6 +1,6 @@
 # Checks of the tree's own rules. readme_test.py also runs the program that was built.
 
-foreach(check dependencies banned_calls style requirements wording name_tables lint)
+foreach(check dependencies banned_calls style requirements wording name_tables store_tables lint)
   plumbline_script(${check})
 endforeach()
 

@@ -145,7 +145,8 @@ class ThisTree(unittest.TestCase):
     def test_pages_show_what_commands_do(self):
         dev = tree.read(tree.ROOT / "dev")
         tested = 0
-        for path in [tree.ROOT / "README.md", *sorted((tree.ROOT / "docs").rglob("*.md"))]:
+        for path in [tree.ROOT / "README.md", *sorted((tree.ROOT / "docs").rglob("*.md")),
+                     *(tree.ROOT / page for page in tree.PAGES_ON_TESTS)]:
             with self.subTest(page=path.name):
                 run_here, findings = check_page(tree.read(path), dev)
                 tested += run_here

@@ -287,7 +287,7 @@ def check_functions_in_documents(tree_):
     """A page that names a function, as in `Raft::step`, names one that a header declares."""
     headers = [tree_.texts[path] for path in tree_.paths(".h", below=tree.MODULES)]
     findings = []
-    for path in tree_.paths(".md", below=["docs"]):
+    for path in tree_.paths(".md", below=["docs", *tree.PAGES_ON_TESTS]):
         for number, line in enumerate(tree_.lines(path), 1):
             for type_, name in FUNCTION_IN_TEXT.findall(line):
                 if not any(re.search(rf"\b(?:class|struct) {type_}\b", text) and

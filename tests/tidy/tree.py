@@ -11,6 +11,8 @@ import subprocess
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HERE = "tests/tidy"
 MODULES = ("nodes", "network", "sim", "real", "checker", "reports", "scenarios")
+# These pages stand beside the tests, and are checked like those of the manual.
+PAGES_ON_TESTS = ("tests/finding-bugs.md", "tests/real-bugs.md", "tests/requirements.md")
 NOT_OURS = {".git", "build", "out", "__pycache__", ".cache"}
 CPP = (".h", ".cc")
 

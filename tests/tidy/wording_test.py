@@ -46,6 +46,16 @@ MANUAL_TERMS = [
     (r"going\s+back", 'write "rollback"'),
     (r"night\s+after\s+night", 'write "nightly"'),
 ]
+STORE_TERMS = [
+    (r"planner", 'write "rebalancer"'),
+    (r"the\s+registry", 'write "the metadata group"'),
+    (r"(?:un)?damaged?", 'write "corrupt", "corruption" or "intact"'),
+    (r"aside", 'write "quarantine"'),
+    (r"rights", 'write "permissions"'),
+    (r"protocol\s+\d", 'write "cluster version"'),
+]
+MANUAL = ("README.md", "docs/", *tree.PAGES_ON_TESTS)
+STORE_PAGES = ("docs/operating/", "docs/stores/")
 # All but the first are generated from the programs.
 PAGES_OF_NAMES = ("docs/start/glossary.md", "docs/operating/flags.md",
                   "docs/testing/scenario-reference.md", "docs/internals/store-scenarios.md")
@@ -151,8 +161,9 @@ def check(tree_, below=()):
     for path in tree_.paths(below=below):
         for first, text in texts_of(path, tree_.texts[path]):
             findings += find_terms(TERMS, path, first, text)
-            if path.startswith(("README.md", "docs/")) and path not in PAGES_OF_NAMES:
-                findings += find_terms(MANUAL_TERMS, path, first, blanked(text, QUOTED))
+            if path.startswith(MANUAL) and path not in PAGES_OF_NAMES:
+                terms = MANUAL_TERMS + STORE_TERMS * path.startswith(STORE_PAGES)
+                findings += find_terms(terms, path, first, blanked(text, QUOTED))
     return findings
 
 
@@ -191,6 +202,11 @@ class BadSamples(unittest.TestCase):
             self.assertEqual(self.lines(path, bad), [])
         good = "A bug (*plant*), `--heal`, [b](#plants), found in the future\n```\nfutures\n```\n"
         self.assertEqual(self.lines("docs/a.md", good), [])
+
+    def test_pages_of_the_stores_have_further_terms(self):
+        bad = "The planner, `planner`.\nA damaged [log](planner.md).\n"
+        self.assertEqual(self.lines("docs/operating/a.md", bad), [1, 2])
+        self.assertEqual(self.lines("nodes/README.md", bad), [])
 
     def test_sources(self):
         bad = 'print("the twin is wrong");\nhelp("a bug "\n     "woven");\n'

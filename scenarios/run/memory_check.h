@@ -18,6 +18,7 @@ class MemoryCheck {
   MemoryCheck(sim::Simulation& simulation, std::size_t limit)
       : simulation_(simulation), limit_(limit) {}
 
+  bool has_limit() const { return limit_ > 0; }
   // At each start of a node, before it is made.
   void give_budget(World& world);
   // Aborts the run at the first violation.

@@ -88,6 +88,7 @@ void RestoreCheck::save_and_compare(Yield& yield, World& world) {
   if (shown == saved) {
     world.trace.reached(kRestoredIsEqual);
     step_ = Step::kEqual;
+    has_compared_ = true;
     return;
   }
   // Keys expire without clients.

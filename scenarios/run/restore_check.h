@@ -26,6 +26,8 @@ class RestoreCheck {
   // Call it between events, until it is done. It objects through the cluster's recorder.
   void advance();
   bool is_done() const { return step_ == Step::kDone; }
+  // It may be done without that, if it had to skip the run.
+  bool has_compared() const { return has_compared_; }
 
  private:
   enum class Step : std::uint8_t { kIdle, kSaving, kSaved, kComparing, kEqual, kGoingOn, kDone };
@@ -45,6 +47,7 @@ class RestoreCheck {
   std::optional<Bytes> backup_;
   std::size_t operations_before_ = 0;  // in the history, when the backup began
   Step step_ = Step::kIdle;
+  bool has_compared_ = false;
 };
 
 }  // namespace plumbline::scenarios

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -128,6 +129,7 @@ struct RunResult {
   std::vector<AssertionResult> assertions = {};  // see assertion_verdict.h
   bool passes_otherwise = false;                 // only assertions have failed
   std::vector<Gap> gaps = {};                    // at most one for each kind and subject
+  std::set<std::string> checks = {};             // that have run, apart from those of `checked`
 };
 
 // Adds up what became of the operations and of the faults.

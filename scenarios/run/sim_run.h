@@ -98,6 +98,7 @@ class SimRun {
   // The sentence ends with the stall that counts. Without `cause`, that stall is the cause.
   Violation stalled(const std::string& sentence, std::optional<Stall> cause) const;
   std::vector<Stall> stuck_clients() const;
+  std::set<std::string> list_checks() const;
   void tally(RunResult& result) const;
   void decide(RunResult& result) const;
 

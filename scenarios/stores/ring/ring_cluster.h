@@ -25,6 +25,7 @@ class RingCluster : public SimCluster {
 
   void after_event(NodeId node) override;
   void at_end() override;
+  void add_to(RunResult& result) const override { result.checks.insert("invariants of the ring"); }
   std::optional<Violation> violation() const override { return violation_; }
   std::string describe(NodeId node) const override;
   std::string status_of(NodeId node) const override;

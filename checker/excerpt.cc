@@ -29,6 +29,8 @@ class Renumbering {
     renumber(report.witness);
     renumber(report.undecided);
     renumber(report.cycle);
+    renumber(report.cited);
+    for (Lemma& lemma : report.lemmas) renumber(lemma);
     report.orders.clear();
     report.valid_order.reset();
   }
@@ -66,12 +68,34 @@ class Renumbering {
     for (CycleEdge& edge : std::exchange(cycle, {})) {
       rename(edge.why);
       if (is_real(edge)) {
-        cycle.push_back({edge.from - assumed_.size(), 0, edge.kind, edge.why});
+        cycle.push_back({edge.from - assumed_.size(), 0, edge.kind, edge.why, edge.from_step});
       } else {
         cycle.back().why += ", and " + edge.why;
       }
       if (!is_assumed(edge.to)) cycle.back().to = edge.to - assumed_.size();
+      cycle.back().to_step = edge.to_step;
     }
+  }
+
+  void renumber(std::vector<CitedStep>& cited) const {
+    std::erase_if(cited, [&](const CitedStep& step) { return is_assumed(step.operation); });
+    for (CitedStep& step : cited) step.operation -= assumed_.size();
+  }
+
+  // Edges with an assumed write become words of the claim.
+  void renumber(Lemma& lemma) const {
+    renumber(lemma.cited);
+    const bool is_real = std::ranges::none_of(lemma.edges, [&](const CycleEdge& edge) {
+      return is_assumed(edge.from) || is_assumed(edge.to);
+    });
+    const char* joint = ": ";
+    for (CycleEdge& edge : lemma.edges) {
+      rename(edge.why);
+      if (!is_real) lemma.claim += std::exchange(joint, ", and ") + edge.why;
+      edge.from -= assumed_.size();
+      edge.to -= assumed_.size();
+    }
+    if (!is_real) lemma.edges.clear();
   }
 
   std::span<const Operation> assumed_;

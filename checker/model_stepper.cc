@@ -1,5 +1,7 @@
 #include "checker/model_stepper.h"
 
+#include <utility>
+
 #include "checker/history/text.h"
 
 namespace plumbline::checker {
@@ -24,6 +26,8 @@ Stepper::State ModelStepper::initial() { return model_->initial(); }
 
 Stepper::Step ModelStepper::step(State state, std::size_t operation) {
   if (const auto next = model_->step(state, actions_[operation])) return {*next, {}};
+  if (std::string why = model_->refusal(state, actions_[operation]); !why.empty())
+    return {state, std::move(why)};
   const Operation& op = *operations_[operation];
   const Value* shown = shown_value(op);
   if (shown == nullptr) return {state, "not possible at " + model_->text(state)};

@@ -79,6 +79,10 @@ std::string Cell::refusal(State state, const Action& action) {
   std::vector<Token> seen;
   for_tokens_of(state, [&](Token token) { held.push_back(token); });
   for_tokens_of(action.from, [&](Token token) { seen.push_back(token); });
+  const auto lacked =
+      std::ranges::find_if(held, [&](Token token) { return !std::ranges::contains(seen, token); });
+  if (held.size() < seen.size() && lacked != held.end())
+    return "it saw a list that lacks " + to_text(sequences_.value(*lacked));
   if (seen.empty() || std::max(held.size(), seen.size()) <= kSeenAtAGlance) return "";
   const auto [is, was] = std::mismatch(held.rbegin(), held.rend(), seen.rbegin(), seen.rend());
   return "as element " + std::to_string(is - held.rbegin() + 1) + " it saw " +

@@ -127,19 +127,22 @@ Said token_out_of_nowhere(const Facts& facts, const Request* reader, const Value
     if (failed == nullptr) {
       return Because{"garbage-read", seen_at(reader) + ", " + it + "no operation had written"};
     }
-    return Because{"failed-effect", seen_at(reader) + ", " + it + "only " + who(failed) +
-                                        " had tried to write, and that had failed"};
+    return Because{"failed-effect",
+                   seen_at(reader) + ", " + it + "only " + who(failed) +
+                       " had tried to write, and that had failed",
+                   {reader, failed}};
   }
   const bool all_later = std::all_of(writers.begin(), writers.end(), [&](const Request* writer) {
     return precedes(reader, writer);
   });
   if (!all_later) return std::nullopt;
   const TimeText time{reader->returned_at, writers[0]->invoked_at};
-  return Because{"future-read", who(reader) + " " + shown_text(reader) + " and ended at " +
-                                    time(reader->returned_at, *reader->operation) + ", before " +
-                                    who(writers[0]) + " was called at " +
-                                    time(writers[0]->invoked_at, *writers[0]->operation) +
-                                    ", the first to write " + to_text(token)};
+  return Because{"future-read",
+                 who(reader) + " " + shown_text(reader) + " and ended at " +
+                     time(reader->returned_at, *reader->operation) + ", before " + who(writers[0]) +
+                     " was called at " + time(writers[0]->invoked_at, *writers[0]->operation) +
+                     ", the first to write " + to_text(token),
+                 {reader, writers[0]}};
 }
 
 Said value_out_of_nowhere(const Contradiction& c, const Facts& facts) {
@@ -161,10 +164,11 @@ Said token_seen_twice(const Contradiction& c, const Facts& facts) {
       const auto count = std::count(tokens.begin(), tokens.end(), token);
       if (count < 2 || writers.size() != 1 || facts.is_initial(token)) continue;
       if (op(writers[0]).function != Function::kAppend) continue;
-      return Because{"duplicate-effect", seen_at(reader) + ", which contains " + to_text(token) +
-                                             " " + std::to_string(count) +
-                                             " times, although only " + who(writers[0]) +
-                                             " wrote it"};
+      return Because{"duplicate-effect",
+                     seen_at(reader) + ", which contains " + to_text(token) + " " +
+                         std::to_string(count) + " times, although only " + who(writers[0]) +
+                         " wrote it",
+                     {reader, writers[0]}};
     }
   }
   return std::nullopt;

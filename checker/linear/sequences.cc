@@ -22,6 +22,7 @@ State Sequences::child(State parent, const Value& value) {
 }
 
 State Sequences::of(const Value& value) {
+  has_lists_ = has_lists_ || value.is_list();
   State state = value.is_nil() ? kNil : kEmpty;
   for (const Value& token : tokens_of(value)) state = child(state, token);
   return state;
@@ -31,7 +32,7 @@ std::string Sequences::text(State node) const {
   if (node == kNil) return "nil";
   Value::List list;
   for (State n = node; n > kEmpty; n = nodes_[n].parent) list.push_back(value(last(n)));
-  if (list.size() == 1) return to_text(list[0]);
+  if (list.size() == 1 && !has_lists_) return to_text(list[0]);
   std::reverse(list.begin(), list.end());
   return to_text(Value(std::move(list)));
 }

@@ -38,7 +38,7 @@ class Sequences {
   std::size_t nodes() const { return nodes_.size(); }
   std::size_t tokens() const { return tokens_.size(); }
 
-  // [1, 2], nil, []; a sequence of one is written as its token.
+  // [1, 2], nil, []; a sequence of one is written as its token, unless of() has met a list.
   std::string text(State node) const;
 
  private:
@@ -51,6 +51,7 @@ class Sequences {
     std::size_t operator()(std::uint64_t key) const { return (key * 0x9e3779b97f4a7c15ULL) >> 13; }
   };
 
+  bool has_lists_ = false;
   std::vector<Node> nodes_;
   ValueNumbers tokens_;
   std::unordered_map<std::uint64_t, State, Mix> children_;

@@ -80,8 +80,16 @@ std::uint8_t Shape::next(std::uint8_t state, EdgeKind kind) const {
   return kDead;
 }
 
-Anomaly cycle_anomaly(const Shape& shape, const Cycle& cycle) {
-  std::size_t at = static_cast<std::size_t>(shape.anomaly);
+Anomaly anomaly_of(const Cycle& cycle) {
+  Anomaly shape = has(cycle, EdgeKind::kWr) ? Anomaly::kG1c : Anomaly::kG0;
+  EdgeKind last = cycle.back().kind;
+  for (const Hop& hop : cycle) {
+    const bool follows_rw = std::exchange(last, hop.kind) == EdgeKind::kRw;
+    if (hop.kind != EdgeKind::kRw) continue;
+    const Anomaly apart = shape < Anomaly::kGSingle ? Anomaly::kGSingle : Anomaly::kGNonadjacent;
+    shape = std::max(shape, follows_rw ? Anomaly::kG2Item : apart);
+  }
+  std::size_t at = static_cast<std::size_t>(shape);
   if (has(cycle, EdgeKind::kRealtime)) {
     at += 2 * kShapes;
   } else if (has(cycle, EdgeKind::kSession)) {
@@ -121,7 +129,7 @@ bool CycleSearch::search_shape(Findings& findings, const Shape& shape, bool sess
     return false;
   }
   if (!is_simple(*cycle) && findings.found().meets(kSimple)) return false;
-  findings.add({cycle_anomaly(shape, *cycle), Detail::kPlain, *cycle});
+  findings.add({anomaly_of(*cycle), Detail::kPlain, *cycle});
   return true;
 }
 
@@ -171,7 +179,7 @@ void CycleSearch::search_any(Findings& findings, const Components& components) {
     for (const Graph::Edge edge : graph_.out(from)) {
       if (edge.kind() != EdgeKind::kRw || components.of(edge.to()) != components.of(from)) continue;
       const auto cycle = cycle_through(kAny, kAll, components, from, edge, SIZE_MAX);
-      if (cycle) return findings.add({cycle_anomaly(kAny, *cycle), Detail::kPlain, *cycle});
+      if (cycle) return findings.add({anomaly_of(*cycle), Detail::kPlain, *cycle});
     }
   }
 }
@@ -183,7 +191,7 @@ void CycleSearch::search_realtime(Findings& findings, const Components& componen
     const std::optional<Cycle> cycle = shortest_realtime(shape, components);
     if (cycle && !is_simple(*cycle) && findings.found().meets(kSimple)) continue;
     if (cycle) {
-      findings.add({cycle_anomaly(shape, *cycle), Detail::kPlain, *cycle});
+      findings.add({anomaly_of(*cycle), Detail::kPlain, *cycle});
     } else if (spent()) {
       const auto first = static_cast<std::size_t>(shape.anomaly);
       unfinished_.add(static_cast<Anomaly>(first + 2 * kShapes));

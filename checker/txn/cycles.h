@@ -33,8 +33,8 @@ struct Shape {
 inline constexpr std::size_t kShapes = 5;
 extern const std::array<Shape, kShapes> kShapeTable;
 
-// What the anomaly of a shape is called when sessions or real time take part.
-Anomaly cycle_anomaly(const Shape& shape, const Cycle& cycle);
+// The name of a cycle, by the kinds of its edges.
+Anomaly anomaly_of(const Cycle& cycle);
 
 // Looks for cycles, the shortest of each shape as far as the budget goes: of dependencies alone,
 // and of shapes that have none, with sessions and with real time. Steps are edges looked at.

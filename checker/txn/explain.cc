@@ -1,7 +1,7 @@
 #include "checker/txn/explain.h"
 
 #include <algorithm>
-#include <set>
+#include <ranges>
 #include <utility>
 
 #include "checker/history/store_text.h"
@@ -31,16 +31,6 @@ std::string bare_key(const Key& key) {
   return key.name->is_string() && text.back() == '"' ? text.substr(1, text.size() - 2) : text;
 }
 
-std::string edge_name(EdgeKind kind) {
-  switch (kind) {
-    case EdgeKind::kWw: return "ww";
-    case EdgeKind::kWr: return "wr";
-    case EdgeKind::kRw: return "rw";
-    case EdgeKind::kSession: return "session";
-    default: return "real time";
-  }
-}
-
 std::string step_text(const Step& step, const Key& key, const std::string& name) {
   if (step.reads()) return "read " + to_text(*step.value) + " of " + name;
   return (key.is_list() ? "append " : "write ") + to_text(*step.value) + " to " + name;
@@ -54,91 +44,55 @@ Report Explainer::report(const Finding& finding) const {
   report.topic = name_of(finding.anomaly);
   report.sentence = sentence(finding);
   if (finding.key != kNone) report.key = bare_key(compiled_.keys[finding.key]);
-  std::vector<std::uint32_t> involved = finding.transactions;
   const Cycle cycle = rotated(finding.cycle);
-  for (const Hop& hop : cycle) involved.push_back(hop.from);
-  for (const std::size_t i : orders_behind(cycle)) {
-    for (const Hop& hop : versions_.orders[i].path) {
-      involved.insert(involved.end(), {hop.from, hop.to});
-    }
+  // Each transaction once, in the order in which it is first needed.
+  std::vector<std::uint32_t> involved;
+  for (const std::uint32_t txn : finding.transactions) {
+    if (!std::ranges::contains(involved, txn)) involved.push_back(txn);
   }
-  report.argument = argument(finding, cycle);
-  for (const Hop& hop : cycle) {
-    report.cycle.push_back({compiled_.transactions[hop.from].index,
-                            compiled_.transactions[hop.to].index, edge_name(hop.kind),
-                            why(hop, [this](std::uint32_t txn) { return index_name(txn); })});
+  involve(cycle, involved);
+  for (const std::size_t i : grounds_.behind(cycle) | std::views::reverse) {
+    involve(grounds_.order(i).path, involved);
+    report.lemmas.push_back(lemma_of(grounds_.order(i)));
   }
-  std::sort(involved.begin(), involved.end());
-  involved.erase(std::unique(involved.begin(), involved.end()), involved.end());
-  report.from = kNever;
-  for (const std::uint32_t transaction : involved) {
-    const std::uint32_t index = compiled_.transactions[transaction].index;
-    const Operation& op = history_.operations[index];
-    report.witness.push_back(index);
-    report.from = std::min(report.from, op.invoked_at);
-    report.to = std::max(report.to, op.returned_at == kNever ? op.invoked_at : op.returned_at);
+  Contrast named;
+  for (const Value* value : {finding.value, finding.other}) {
+    if (value != nullptr) named.add(value);
   }
-  std::sort(report.witness.begin(), report.witness.end());
+  report.cycle = edges_of(cycle);
+  report.cited = cite(places_of(finding), named);
+  report.argument = argument(finding, cycle, involved);
+  set_witness(report, involved);
   return report;
 }
 
 std::string Explainer::sentence(const Finding& finding) const {
-  if (!finding.cycle.empty()) return cycle_sentence(rotated(finding.cycle));
+  if (finding.transactions.empty()) return cycle_sentence(rotated(finding.cycle));
   return direct_sentence(finding, [this](std::uint32_t txn) { return index_name(txn); });
 }
 
-std::vector<std::size_t> Explainer::orders_behind(const Cycle& cycle) const {
-  std::set<std::size_t> all;
-  const auto add = [&](const Cycle& path) {
-    for (const Hop& hop : path) {
-      const std::size_t i = order_of(hop);
-      if (i < versions_.orders.size()) all.insert(i);
-    }
-  };
-  add(cycle);
-  // A path relies only on what precedes it.
-  for (auto at = all.rbegin(); at != all.rend(); ++at) add(versions_.orders[*at].path);
-  return {all.begin(), all.end()};
-}
-
-std::size_t Explainer::order_of(const Hop& hop) const {
-  const std::size_t none = versions_.orders.size();
-  if (hop.kind != EdgeKind::kWw && hop.kind != EdgeKind::kRw) return none;
-  if (none == 0 || !direct_why(hop, [](std::uint32_t) { return std::string(); }).empty())
-    return none;
-  const std::vector<Versions::Read> reads = reads_of(hop.from);
-  for (std::size_t i = 0; i < none; ++i) {
-    const Versions::Order& order = versions_.orders[i];
-    if (element(order.newer).transaction != hop.to) continue;
-    if (hop.kind == EdgeKind::kWw && element(order.older).transaction == hop.from) return i;
-    const auto saw = [&](auto& read) { return read.version == order.older && read.replaced_known; };
-    if (hop.kind == EdgeKind::kRw && std::any_of(reads.begin(), reads.end(), saw)) return i;
-  }
-  return none;
+std::string Explainer::order_claim(const Versions::Order& order) const {
+  const Element& newer = grounds_.element(order.newer);
+  return "key " + bare_key(compiled_.keys[newer.key]) + " had " +
+         to_text(*grounds_.element(order.older).value) + " before " + to_text(*newer.value);
 }
 
 // The path, as a reason for the order.
 std::string Explainer::order_text(const Versions::Order& order, const Name& name) const {
-  const Element& newer = element(order.newer);
-  const std::string then = state_text(order.newer);
-  std::string out = "key " + bare_key(compiled_.keys[newer.key]) + " had " +
-                    state_text(order.older) + " before " + then + " because ";
-  for (const Hop& hop : order.path) out += why(hop, name) + ", ";
+  const Element& newer = grounds_.element(order.newer);
+  std::string out = order_claim(order) + " because ";
+  for (const Hop& hop : order.path) out += (&hop == order.path.data() ? "" : ", ") + why(hop, name);
+  if (grounds_.of(order.path.back()).hop.to_step == grounds_.step_that_ends(order)) return out;
   const std::uint32_t last = order.path.back().to;
-  return out + "and " + name(last) +
-         (last == newer.transaction ? " " + wrote(newer.key) : " read") + " " + then;
+  return out + ", and " + name(last) +
+         (last == newer.transaction ? " " + wrote(newer.key) : " read") + " " +
+         to_text(*newer.value);
 }
 
 std::string Explainer::cycle_sentence(const Cycle& cycle) const {
   const Name name = [this](std::uint32_t txn) { return index_name(txn); };
   const Hop& last = cycle.back();
   std::string out = "no order of the transactions explains their reads: ";
-  const std::size_t first_order = order_of(cycle.front());
-  const std::size_t last_order = order_of(last);
-  if (cycle.size() == 2 && std::max(first_order, last_order) < versions_.orders.size()) {
-    return out + order_text(versions_.orders[first_order], name) + "; but " +
-           order_text(versions_.orders[last_order], name);
-  }
   if (cycle.size() > kHopsSaid) {
     out += name(cycle.front().from) + " comes before " + name(last.from) + " through " +
            std::to_string(cycle.size() - 2) + " other transactions";
@@ -147,32 +101,33 @@ std::string Explainer::cycle_sentence(const Cycle& cycle) const {
     out += (i == 0 ? "" : ", ") + name(cycle[i].from) + " comes before " + name(cycle[i].to) +
            " because " + why(cycle[i], name);
   }
-  return out + ", but " + name(last.from) + " comes before " + name(last.to) + " because " +
-         why(last, name);
+  out +=
+      ", but " + name(last.from) + " comes before " + name(last.to) + " because " + why(last, name);
+  std::size_t hops = cycle.size();
+  std::string orders;
+  for (const std::size_t i : grounds_.behind(cycle) | std::views::reverse) {
+    hops += grounds_.order(i).path.size();
+    if (hops > kHopsSaid) return out;
+    orders += "; " + order_text(grounds_.order(i), name);
+  }
+  return out + orders;
 }
 
-std::vector<std::string> Explainer::argument(const Finding& finding, const Cycle& cycle) const {
-  std::vector<std::uint32_t> order = finding.transactions;
-  for (const Hop& hop : cycle) order.push_back(hop.from);
-  const std::vector<std::size_t> behind = orders_behind(cycle);
-  for (const std::size_t i : behind) {
-    for (const Hop& hop : versions_.orders[i].path) order.insert(order.end(), {hop.from, hop.to});
-  }
-  // Each transaction once, in the order in which it is first needed.
-  for (const std::uint32_t txn : std::exchange(order, {})) {
-    if (std::find(order.begin(), order.end(), txn) == order.end()) order.push_back(txn);
-  }
-  const Name name = [&order](std::uint32_t txn) {
-    const auto at = std::find(order.begin(), order.end(), txn);
-    return "T" + std::to_string(at - order.begin() + 1);
+std::vector<std::string> Explainer::argument(const Finding& finding, const Cycle& cycle,
+                                             const std::vector<std::uint32_t>& involved) const {
+  const Name name = [&involved](std::uint32_t txn) {
+    return "T" + std::to_string(std::ranges::find(involved, txn) - involved.begin() + 1);
   };
   std::vector<std::string> lines;
-  for (std::size_t i = 0; i < order.size(); ++i) {
-    lines.push_back(let_line(order[i], name(order[i]), i == 0));
+  for (std::size_t i = 0; i < involved.size(); ++i) {
+    lines.push_back(let_line(involved[i], name(involved[i]), i == 0));
   }
-  if (cycle.empty()) lines.push_back("Then " + direct_sentence(finding, name) + ".");
-  for (const std::size_t i : behind) {
-    lines.push_back("Then " + order_text(versions_.orders[i], name) + ".");
+  if (!finding.transactions.empty()) {
+    lines.push_back("Then " + direct_sentence(finding, name) + ".");
+    return lines;
+  }
+  for (const std::size_t i : grounds_.behind(cycle)) {
+    lines.push_back("Then " + order_text(grounds_.order(i), name) + ".");
   }
   for (std::size_t i = 0; i < cycle.size(); ++i) {
     const bool closes = i + 1 == cycle.size();
@@ -204,25 +159,14 @@ std::string Explainer::let_line(std::uint32_t transaction, const std::string& na
 }
 
 std::string Explainer::why(const Hop& hop, const Name& name) const {
-  std::string direct = direct_why(hop, name);
-  const std::size_t i = order_of(hop);
-  if (i == versions_.orders.size()) return direct;
-  const std::string older = state_text(versions_.orders[i].older);
-  const std::string newer = state_text(versions_.orders[i].newer);
-  const std::string key = key_text(element(versions_.orders[i].newer).key);
-  if (hop.kind == EdgeKind::kRw) {
-    return name(hop.from) + " read " + older + " of " + key + ", which " + name(hop.to) +
-           " later replaced with " + newer;
-  }
-  const std::string did = " " + wrote(element(versions_.orders[i].newer).key) + " ";
-  return name(hop.to) + did + newer + " to " + key + " after " + name(hop.from) + did + older;
-}
-
-std::string Explainer::direct_why(const Hop& hop, const Name& name) const {
   switch (hop.kind) {
-    case EdgeKind::kWw: return why_replaced(hop, name);
-    case EdgeKind::kWr: return why_read(hop, name);
-    case EdgeKind::kRw: return why_missed(hop, name);
+    case EdgeKind::kWw: return why_replaced(grounds_.of(hop), name);
+    case EdgeKind::kWr: {
+      const Step& step = compiled_.steps[grounds_.of(hop).hop.from_step];
+      return name(hop.from) + " " + wrote(step.key) + " " + to_text(*step.value) + " to " +
+             key_text(step.key) + " and " + name(hop.to) + " read it";
+    }
+    case EdgeKind::kRw: return why_missed(grounds_.of(hop), name);
     case EdgeKind::kSession:
       return "c" + std::to_string(compiled_.transactions[hop.to].process) + " called " +
              name(hop.to) + " after " + name(hop.from) + " had returned";
@@ -232,60 +176,38 @@ std::string Explainer::direct_why(const Hop& hop, const Name& name) const {
   return "";
 }
 
-std::string Explainer::why_replaced(const Hop& hop, const Name& name) const {
-  for (const Step& step : compiled_.steps_of(hop.to)) {
-    if (step.reads()) continue;
-    const std::uint32_t before = versions_.before[versions_.version_of(step.element)];
-    if (before == kNone || versions_.is_initial(before)) continue;
-    const Element& replaced = element(before);
-    if (replaced.transaction != hop.from) continue;
-    const std::string first = to_text(*replaced.value);
-    const std::string then = to_text(*step.value);
-    const std::string key = key_text(step.key);
-    if (!compiled_.keys[step.key].is_list()) {
-      return name(hop.to) + " replaced " + first + " of " + key + ", which " + name(hop.from) +
-             " wrote, with " + then;
-    }
-    if (versions_.place[step.element] != kNone) {
-      return name(hop.to) + " appended " + then + " to " + key + " after " + name(hop.from) +
-             " appended " + first;
-    }
-    return "the longest read of " + key + " ends with " + first + ", which " + name(hop.from) +
-           " appended, and lacks " + then + ", which " + name(hop.to) + " appended";
+std::string Explainer::why_replaced(const Ground& ground, const Name& name) const {
+  const Hop& hop = ground.hop;
+  const Step& step = compiled_.steps[hop.to_step];
+  const std::string first = to_text(*compiled_.steps[hop.from_step].value);
+  const std::string then = to_text(*step.value);
+  const std::string key = key_text(step.key);
+  const std::string did = " " + wrote(step.key) + " ";
+  const std::string after =
+      name(hop.to) + did + then + " to " + key + " after " + name(hop.from) + did + first;
+  if (ground.order) return after;
+  if (!ground.shown_by) return after + ", by the revisions";
+  if (!compiled_.keys[step.key].is_list()) {
+    return name(hop.to) + " replaced " + first + " of " + key + ", which " + name(hop.from) +
+           " wrote, with " + then;
   }
-  return "";
+  const std::string reader = name(ground.shown_by->transaction);
+  if (versions_.place[step.element] != kNone) return after + ", as " + reader + " read";
+  return reader + " read " + key + " with " + first + ", which " + name(hop.from) +
+         " appended, and without " + then + ", which " + name(hop.to) + " appended";
 }
 
-std::string Explainer::why_read(const Hop& hop, const Name& name) const {
-  for (const Versions::Read& read : reads_of(hop.to)) {
-    if (versions_.is_initial(read.version)) continue;
-    const Element& seen = element(read.version);
-    if (seen.transaction != hop.from) continue;
-    return name(hop.from) + " " + wrote(seen.key) + " " + to_text(*seen.value) + " to " +
-           key_text(seen.key) + " and " + name(hop.to) + " read it";
+std::string Explainer::why_missed(const Ground& ground, const Name& name) const {
+  const Hop& hop = ground.hop;
+  const Step& step = compiled_.steps[hop.to_step];
+  const std::string value = to_text(*step.value);
+  const std::string key = key_text(step.key);
+  if (compiled_.keys[step.key].is_list()) {
+    return name(hop.from) + " read " + key + " without " + value + ", which " + name(hop.to) +
+           " appended";
   }
-  return "";
-}
-
-std::string Explainer::why_missed(const Hop& hop, const Name& name) const {
-  for (const Versions::Read& read : reads_of(hop.from)) {
-    if (!read.replaced_known) continue;
-    for (const Step& step : compiled_.steps_of(hop.to)) {
-      if (step.reads()) continue;
-      const std::uint32_t before = versions_.before[versions_.version_of(step.element)];
-      // The initial state, whose number is that of the key, is older than every version.
-      if (before == kNone || (before != read.version && step.key != read.version)) continue;
-      const std::string value = to_text(*step.value);
-      const std::string key = key_text(step.key);
-      if (compiled_.keys[step.key].is_list()) {
-        return name(hop.from) + " read " + key + " without " + value + ", which " + name(hop.to) +
-               " appended";
-      }
-      return name(hop.from) + " read " + state_text(read.version) + " of " + key + ", which " +
-             name(hop.to) + " replaced with " + value;
-    }
-  }
-  return "";
+  return name(hop.from) + " read " + to_text(*compiled_.steps[hop.from_step].value) + " of " + key +
+         ", which " + name(hop.to) + (ground.replaces ? "" : " later") + " replaced with " + value;
 }
 
 std::string Explainer::why_realtime(const Hop& hop, const Name& name) const {
@@ -299,22 +221,8 @@ std::string Explainer::why_realtime(const Hop& hop, const Name& name) const {
          name(hop.to) + " was called at " + time(called, op(hop.to));
 }
 
-std::vector<Versions::Read> Explainer::reads_of(std::uint32_t transaction) const {
-  const auto begin = std::lower_bound(
-      versions_.reads.begin(), versions_.reads.end(), transaction,
-      [](const Versions::Read& read, std::uint32_t txn) { return read.transaction < txn; });
-  auto end = begin;
-  while (end != versions_.reads.end() && end->transaction == transaction) ++end;
-  return {begin, end};
-}
-
 std::string Explainer::key_text(std::uint32_t key) const {
   return step_key_text(*compiled_.keys[key].name);
-}
-
-std::string Explainer::state_text(std::uint32_t version) const {
-  return versions_.is_initial(version) ? to_text(compiled_.initial)
-                                       : to_text(*element(version).value);
 }
 
 std::string Explainer::wrote(std::uint32_t key) const {
@@ -375,8 +283,8 @@ std::string Explainer::direct_sentence(const Finding& finding, const Name& name)
     case Anomaly::kInternal: return internal_sentence(finding, who(0));
     case Anomaly::kGMonotonic:
     case Anomaly::kFracturedRead:
-      return who(0) + " saw only a part of " + who(1) + " because it read " + other + ", which " +
-             who(1) + " wrote, and " + key + " without the " + value + " of " + who(1);
+      return who(0) + " saw only a part of " + who(1) + " because " + why(finding.cycle[0], name) +
+             ", but " + why(finding.cycle[1], name);
     case Anomaly::kLostUpdate:
       return "a change of " + key + " was lost because " + who(0) + " and " + who(1) +
              " both read " + value + " of it and then both changed it";

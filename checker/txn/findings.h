@@ -24,6 +24,9 @@ struct Hop {
   std::uint32_t from = 0;
   std::uint32_t to = 0;
   EdgeKind kind = EdgeKind::kWw;
+  // Places in Compiled::steps. If one is kNone, any step that makes the edge will do.
+  std::uint32_t from_step = kNone;
+  std::uint32_t to_step = kNone;
 };
 using Cycle = std::vector<Hop>;
 
@@ -40,9 +43,8 @@ enum class Detail : std::uint8_t {
 struct Finding {
   Anomaly anomaly = Anomaly::kG0;
   Detail detail = Detail::kPlain;
-  // Of a cycle: its transactions are the sources of the hops. Otherwise the transactions that
-  // matter, the one that saw it first.
   Cycle cycle;
+  // If the steps show it at once: the transactions that matter, the one that saw it first.
   std::vector<std::uint32_t> transactions;
   std::uint32_t key = kNone;
   const Value* value = nullptr;  // The one that is wrong.

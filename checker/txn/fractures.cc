@@ -38,33 +38,33 @@ void for_each_pair(const Compiled& history, const Versions& versions, Visit visi
   }
 }
 
-// Whether the read surely saw an older version than the one that this step made.
-bool misses(const Compiled& history, const Versions& versions, const Versions::Read& read,
-            const Step& step) {
-  if (!read.replaced_known) return false;
-  const std::uint32_t made = versions.version_of(step.element);
-  if (versions.before[made] == kNone || made == read.version) return false;
-  if (versions.is_initial(read.version)) return true;
-  if (!history.keys[step.key].is_list()) return versions.before[made] == read.version;
-  const std::uint32_t place = versions.place[step.element];
-  return place == kNone || versions.place[versions.element_of(read.version)] < place;
-}
-
 }  // namespace
+
+bool misses(const Compiled& history, const Versions& versions, std::uint32_t seen,
+            std::uint32_t made) {
+  const std::uint32_t key = versions.key_of(history, made);
+  if (versions.before[made] == kNone || made == seen || versions.key_of(history, seen) != key)
+    return false;
+  if (versions.is_initial(seen)) return true;
+  if (!history.keys[key].is_list()) return versions.before[made] == seen;
+  const std::uint32_t place = versions.place[versions.element_of(made)];
+  return place == kNone || versions.place[versions.element_of(seen)] < place;
+}
 
 void find_fractures(const Compiled& history, const Versions& versions, Findings& findings) {
   for_each_pair(
       history, versions,
       [&](const Versions::Read& seen, const Versions::Read& read, bool later, const Step& step) {
-        if (!misses(history, versions, read, step)) return;
-        const Element& element = history.elements[versions.element_of(seen.version)];
+        const std::uint32_t made = versions.version_of(step.element);
+        if (!read.replaced_known || !misses(history, versions, read.version, made)) return;
+        const std::uint32_t writer = history.elements[step.element].transaction;
+        const auto missed = static_cast<std::uint32_t>(&step - history.steps.data());
         findings.add({later ? Anomaly::kGMonotonic : Anomaly::kFracturedRead,
                       Detail::kPlain,
-                      {},
-                      {seen.transaction, element.transaction},
-                      step.key,
-                      step.value,
-                      element.value});
+                      {{writer, seen.transaction, EdgeKind::kWr, kNone, seen.step},
+                       {seen.transaction, writer, EdgeKind::kRw, read.step, missed}},
+                      {seen.transaction, writer},
+                      step.key});
       });
 }
 
@@ -78,7 +78,7 @@ std::vector<Versions::Order> orders_without_fractures(const Compiled& history,
         if (history.keys[step.key].is_list() || versions.is_initial(read.version)) return;
         if ((monotonic && !later) || made == read.version) return;
         const Element& element = history.elements[versions.element_of(seen.version)];
-        const Hop saw{element.transaction, seen.transaction, EdgeKind::kWr};
+        const Hop saw{element.transaction, seen.transaction, EdgeKind::kWr, kNone, seen.step};
         orders.push_back({made, read.version, {saw}});
       });
   return orders;

@@ -13,7 +13,7 @@ namespace plumbline::checker {
 
 // What can be wrong with a history of transactions. The first group is seen in the steps
 // themselves, the others are cycles: of dependencies alone, with the order of each process, and
-// with real time, in the same order of shapes (`cycle_anomaly`).
+// with real time, in the same order of shapes (`anomaly_of`).
 enum class Anomaly : std::uint8_t {
   kDuplicateElements,  // A list shows an element twice that was appended once.
   kGarbageRead,        // A read shows what nobody wrote.

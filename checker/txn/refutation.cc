@@ -56,22 +56,6 @@ Cycle hops_of(const EventGraph& graph, const EventGraph::Path& path) {
   return hops;
 }
 
-// The first anomaly for which cycles_up_to() includes both `anomaly` and the cycle.
-Anomaly widened(Anomaly anomaly, const Cycle& cycle) {
-  Anomaly shape = shape_of(anomaly);
-  unsigned variant = static_cast<unsigned>(anomaly) - static_cast<unsigned>(shape);
-  EdgeKind last = cycle.back().kind;
-  int anti = 0;
-  for (const Hop& hop : cycle) {
-    if (hop.kind == EdgeKind::kSession) variant = std::max(variant, kCycleShapes);
-    if (hop.kind == EdgeKind::kRealtime) variant = 2 * kCycleShapes;
-    if (hop.kind == EdgeKind::kRw && ++anti > 1) shape = std::max(shape, Anomaly::kGNonadjacent);
-    if (hop.kind == EdgeKind::kRw && last == EdgeKind::kRw) shape = Anomaly::kG2Item;
-    last = hop.kind;
-  }
-  return static_cast<Anomaly>(static_cast<unsigned>(shape) + variant);
-}
-
 }  // namespace
 
 EventGraph::Path find_cycle(const EventGraph& graph) {
@@ -109,7 +93,6 @@ Refutation refute(const EventGraph& graph, const std::vector<EventGraph::Path>& 
   for (const EventGraph::Path& cycle : cycles) {
     Refutation::Case& one = proof.cases.emplace_back();
     one.cycle = hops_of(graph, cycle);
-    proof.anomaly = widened(proof.anomaly, one.cycle);
     for (const EventGraph::Edge& edge : cycle) {
       if (edge.order == kNone) continue;
       const EventGraph::Order& order = graph.orders[edge.order];
@@ -127,12 +110,7 @@ Refutation refute(const EventGraph& graph, const std::vector<EventGraph::Path>& 
     for (const EventGraph::Edge& edge : path) {
       if (edge.order != kNone) needed.insert(edge.order);
     }
-    Cycle hops = hops_of(graph, path);
-    proof.orders.push_back({order.older, order.newer, hops});
-    // The opposite order would close the path with this hop.
-    const bool writes = hops.back().to == graph.writer(order.newer);
-    hops.push_back({hops.back().to, hops.front().from, writes ? EdgeKind::kWw : EdgeKind::kRw});
-    proof.anomaly = widened(proof.anomaly, hops);
+    proof.orders.push_back({order.older, order.newer, hops_of(graph, path)});
   }
   std::ranges::reverse(proof.orders);
   return proof;

@@ -13,11 +13,11 @@ struct Refutation {
     Cycle cycle;
   };
 
-  // Each order of the versions has this anomaly or a simpler one.
-  Anomaly anomaly = Anomaly::kGSingle;
   std::vector<Versions::Order> orders;  // These hold in all cases.
   // Each order of the versions meets the assumptions of a case. A single case has none.
   std::vector<Case> cases;
+  // Each order of the versions has this anomaly or a simpler one. named() sets it.
+  Anomaly anomaly = Anomaly::kGSingle;
 };
 
 // A cycle with a short proof. REQUIRES: the graph has a cycle.

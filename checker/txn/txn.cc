@@ -11,6 +11,7 @@
 #include "checker/txn/explain.h"
 #include "checker/txn/fractures.h"
 #include "checker/txn/graph.h"
+#include "checker/txn/naming.h"
 #include "checker/txn/open_orders.h"
 #include "checker/txn/order_search.h"
 
@@ -24,10 +25,6 @@ constexpr std::size_t kStepsNamedExactly = 2'000;
 // From this number of transactions on, the likely order is tried before the search, because it
 // needs much less memory.
 constexpr std::size_t kLongHistory = 50'000;
-
-bool has_session(const txn::Cycle& hops) {
-  return std::ranges::count(hops, txn::EdgeKind::kSession, &txn::Hop::kind) > 0;
-}
 
 class Judge {
  public:
@@ -82,9 +79,9 @@ class Judge {
     versions_.orders = txn::orders_without_fractures(compiled_, versions_, monotonic);
     const std::optional<txn::Cycle> cycle = cycle_within({Anomaly::kG0, Anomaly::kG1c});
     if (!cycle) return {valid()};
-    findings_.add(
-        {monotonic ? Anomaly::kGMonotonic : Anomaly::kFracturedRead, txn::Detail::kPlain, *cycle});
-    return violations();
+    txn::Refutation proof = proof_by(*cycle);
+    proof.anomaly = monotonic ? Anomaly::kGMonotonic : Anomaly::kFracturedRead;
+    return {refuted(proof)};
   }
 
   // A read that misses a write of its past closes a cycle with at most one anti-dependency,
@@ -92,15 +89,7 @@ class Judge {
   // update.
   std::vector<Report> judge_causality() {
     const std::optional<txn::Cycle> cycle = cycle_of_missed_past();
-    if (!cycle) return {valid()};
-    const bool sessions = has_session(*cycle) || std::ranges::any_of(versions_.orders, has_session,
-                                                                     &txn::Versions::Order::path);
-    const txn::Finding finding{sessions ? Anomaly::kGSingleProcess : Anomaly::kGSingle,
-                               txn::Detail::kPlain, *cycle};
-    findings_.add(finding);
-    Report report = txn::Explainer(history_, compiled_, versions_).report(finding);
-    complete(report);
-    return {report};
+    return {cycle ? refuted(proof_by(*cycle)) : valid()};
   }
 
   std::optional<txn::Cycle> cycle_of_missed_past() {
@@ -124,18 +113,14 @@ class Judge {
     steps_ += search.steps;
     if (search.found) return {valid()};
     search_spent_ = !search.refutation;
-    if (search_spent_ || !forbidden_.has(search.refutation->anomaly)) return {};
+    if (search_spent_) return {};
+    const txn::Refutation proof = txn::named(compiled_, versions_, *search.refutation);
+    if (!forbidden_.has(proof.anomaly)) return {};
     if (compiled_.steps.size() <= kStepsNamedExactly && !versions_.loose_keys.empty()) {
       std::vector<Report> reports = judge_open_orders();
       if (reports[0].verdict == Verdict::kInvalid) return reports;
     }
-    const txn::Refutation& proof = *search.refutation;
-    versions_.orders = proof.orders;
-    findings_.add({proof.anomaly, txn::Detail::kPlain, proof.cases[0].cycle});
-    if (proof.cases.size() == 1) return violations();
-    Report report = txn::Explainer(history_, compiled_, versions_).report_cases(proof);
-    complete(report);
-    return {report};
+    return {refuted(proof)};
   }
 
   // The likely order is wrong. So the versions are ordered as the level demands. If that closes a
@@ -154,9 +139,7 @@ class Judge {
       versions_ = known;
       steps_ += txn::order_without(anomaly, compiled_, options_.step_budget, versions_);
       const std::optional<txn::Cycle> cycle = cycle_within(cycles_up_to(anomaly));
-      if (!cycle) continue;
-      findings_.add({anomaly, txn::Detail::kPlain, *cycle});
-      return violations();
+      if (cycle) return {refuted(proof_by(*cycle))};
     }
     return {undecided_order()};
   }
@@ -188,6 +171,21 @@ class Judge {
     search.run(findings);
     steps_ += search.steps();
     return !findings.found().meets(forbidden_) && !search.unfinished().meets(forbidden_);
+  }
+
+  txn::Refutation proof_by(const txn::Cycle& cycle) {
+    return txn::named(compiled_, versions_, {std::move(versions_.orders), {{{}, cycle}}});
+  }
+
+  // For a violation that shows only when the versions are ordered.
+  Report refuted(const txn::Refutation& proof) {
+    const txn::Finding finding{proof.anomaly, txn::Detail::kPlain, proof.cases[0].cycle};
+    findings_.add(finding);
+    const txn::Explainer explainer(history_, compiled_, versions_, proof.orders);
+    Report report =
+        proof.cases.size() == 1 ? explainer.report(finding) : explainer.report_cases(proof);
+    complete(report);
+    return report;
   }
 
   std::vector<Report> violations() {

@@ -45,6 +45,7 @@ class Reader {
 
   void take(std::span<const Step> steps, std::uint32_t i) {
     const Step& step = steps[i];
+    step_ = history_.transactions[now_].steps_begin + i;
     const Key& key = history_.keys[step.key];
     if (key.is_unclear()) return find_garbage(step);
     Local& local = locals_[step.key];
@@ -187,7 +188,7 @@ class Reader {
         report_element(Anomaly::kG1b, element);
     }
     if (local.own == 0) local.version = version;
-    versions_.reads.push_back({now_, version, true});
+    versions_.reads.push_back({now_, version, step_, true});
   }
 
   // A read that contradicts the longest one. What it shows still happened.
@@ -217,7 +218,7 @@ class Reader {
         report_element(Anomaly::kFutureRead, element);
       }
       if (&value == &list.back() && writer != now_) {
-        versions_.reads.push_back({now_, versions_.version_of(element), false});
+        versions_.reads.push_back({now_, versions_.version_of(element), step_, false});
       }
     }
   }
@@ -276,7 +277,7 @@ class Reader {
   }
 
   void saw(std::uint32_t version, bool replaced_known, Local& local) {
-    versions_.reads.push_back({now_, version, replaced_known});
+    versions_.reads.push_back({now_, version, step_, replaced_known});
     if (replaced_known && local.own == 0) local.version = version;
   }
 
@@ -294,6 +295,7 @@ class Reader {
   ListOrders& lists_;
   Findings& findings_;
   std::uint32_t now_ = 0;
+  std::uint32_t step_ = 0;
   std::vector<Local> locals_;
   std::vector<std::uint32_t> replaced_by_;  // By version: who read it and replaced it.
 };

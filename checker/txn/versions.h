@@ -16,6 +16,7 @@ struct Versions {
   struct Read {
     std::uint32_t transaction = 0;
     std::uint32_t version = 0;
+    std::uint32_t step = 0;      // Its place in Compiled::steps.
     bool replaced_known = true;  // False: it says who wrote the version, but not who replaced it.
   };
 

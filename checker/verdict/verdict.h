@@ -55,7 +55,7 @@ struct CitedStep {
 // A part of a proof about transactions: why one version of a key is older than another, or the
 // cycle of one case.
 struct Lemma {
-  std::string claim;             // "key 1 had 1 before 2", or "if key 1 had 1 before 2".
+  std::string claim;             // "Why key 1 had 1 before 2", or "If key 1 had 1 before 2".
   std::vector<CycleEdge> edges;  // A path or a cycle.
   std::vector<CitedStep> cited;  // The steps on which it rests.
 

@@ -17,11 +17,14 @@ constexpr std::array<std::string_view, 8> kResultMembers = {
     "plumbline_verdict", "verdict",  "model",  "operations", "keys",
     "reports",           "cautions", "options"};
 constexpr std::array<std::string_view, 2> kCautionMembers = {"what", "count"};
-constexpr std::array<std::string_view, 18> kReportMembers = {
-    "verdict",        "property",  "key",   "topic",       "sentence", "argument",
-    "witness",        "from",      "to",    "steps",       "orders",   "ruled_out",
-    "still_possible", "undecided", "cycle", "valid_order", "more",     "is_proof"};
-constexpr std::array<std::string_view, 4> kEdgeMembers = {"from", "to", "kind", "why"};
+constexpr std::array<std::string_view, 20> kReportMembers = {
+    "verdict", "property", "key",    "topic",  "sentence",    "argument",       "witness",
+    "from",    "to",       "steps",  "orders", "ruled_out",   "still_possible", "undecided",
+    "cycle",   "cited",    "lemmas", "more",   "valid_order", "is_proof"};
+constexpr std::array<std::string_view, 6> kEdgeMembers = {"from", "to",        "kind",
+                                                          "why",  "from_step", "to_step"};
+constexpr std::array<std::string_view, 3> kCitedMembers = {"operation", "step", "text"};
+constexpr std::array<std::string_view, 3> kLemmaMembers = {"claim", "edges", "cited"};
 constexpr std::array<std::string_view, 7> kValidOrderMembers = {
     "kind", "placed", "answered", "omitted", "start", "steps", "refused"};
 constexpr std::array<std::string_view, 3> kValidOrderKinds = {"some", "longest", "by-revision"};
@@ -62,12 +65,35 @@ Json to_json(const ValidOrder& order) {
   return json;
 }
 
+Json to_json(const std::vector<CycleEdge>& edges) {
+  Json list = Json::array();
+  for (const CycleEdge& edge : edges) {
+    list.push_back({{"from", edge.from},
+                    {"to", edge.to},
+                    {"kind", bytes_to_json(edge.kind)},
+                    {"why", bytes_to_json(edge.why)}});
+    if (edge.from_step) list.back()["from_step"] = *edge.from_step;
+    if (edge.to_step) list.back()["to_step"] = *edge.to_step;
+  }
+  return list;
+}
+
+Json to_json(const std::vector<CitedStep>& cited) {
+  Json list = Json::array();
+  for (const CitedStep& step : cited) {
+    list.push_back(
+        {{"operation", step.operation}, {"step", step.step}, {"text", bytes_to_json(step.text)}});
+  }
+  return list;
+}
+
 void add_reasons(Json& json, const Report& report) {
-  for (const CycleEdge& edge : report.cycle) {
-    json["cycle"].push_back({{"from", edge.from},
-                             {"to", edge.to},
-                             {"kind", bytes_to_json(edge.kind)},
-                             {"why", bytes_to_json(edge.why)}});
+  if (!report.cycle.empty()) json["cycle"] = to_json(report.cycle);
+  if (!report.cited.empty()) json["cited"] = to_json(report.cited);
+  for (const Lemma& lemma : report.lemmas) {
+    json["lemmas"].push_back({{"claim", bytes_to_json(lemma.claim)},
+                              {"edges", to_json(lemma.edges)},
+                              {"cited", to_json(lemma.cited)}});
   }
   if (report.valid_order) json["valid_order"] = to_json(*report.valid_order);
   if (!report.argument.empty()) json["argument"] = lines_to_json(report.argument);
@@ -159,15 +185,35 @@ std::vector<OrderTried> read_orders_if_any(LineJson& json) {
   return orders;
 }
 
-std::vector<CycleEdge> read_cycle(LineJson& json) {
-  std::vector<CycleEdge> cycle;
-  for (LineJson& edge : json.objects("cycle")) {
-    edge.expect_only(kEdgeMembers);
-    cycle.push_back(
-        {read_count(edge, "from"), read_count(edge, "to"), edge.bytes("kind"), edge.bytes("why")});
-    if (!edge.fault().empty()) json.blame("cycle: " + edge.fault());
+// The items of an optional list of objects with these members.
+template <typename Read>
+auto read_objects(LineJson& json, std::string_view name, std::span<const std::string_view> members,
+                  Read read) {
+  std::vector<decltype(read(json))> items;
+  if (!json.has(name)) return items;
+  for (LineJson& item : json.objects(name)) {
+    item.expect_only(members);
+    items.push_back(read(item));
+    if (!item.fault().empty()) json.blame(std::string(name) + ": " + item.fault());
   }
-  return cycle;
+  return items;
+}
+
+CycleEdge read_edge(LineJson& json) {
+  CycleEdge edge{read_count(json, "from"), read_count(json, "to"), json.bytes("kind"),
+                 json.bytes("why")};
+  if (json.has("from_step")) edge.from_step = read_count(json, "from_step");
+  if (json.has("to_step")) edge.to_step = read_count(json, "to_step");
+  return edge;
+}
+
+CitedStep read_cited(LineJson& json) {
+  return {read_count(json, "operation"), read_count(json, "step"), json.bytes("text")};
+}
+
+Lemma read_lemma(LineJson& json) {
+  return {json.bytes("claim"), read_objects(json, "edges", kEdgeMembers, read_edge),
+          read_objects(json, "cited", kCitedMembers, read_cited)};
 }
 
 std::vector<ValidOrder::Step> read_steps(LineJson& json, std::string_view name) {
@@ -205,7 +251,9 @@ ValidOrder read_valid_order(LineJson& report) {
 }
 
 void read_reasons(LineJson& json, Report& report) {
-  if (json.has("cycle")) report.cycle = read_cycle(json);
+  report.cycle = read_objects(json, "cycle", kEdgeMembers, read_edge);
+  report.cited = read_objects(json, "cited", kCitedMembers, read_cited);
+  report.lemmas = read_objects(json, "lemmas", kLemmaMembers, read_lemma);
   if (json.has("valid_order")) report.valid_order = read_valid_order(json);
   report.topic = json.bytes_if_any("topic");
   report.argument = read_lines_if_any(json, "argument");

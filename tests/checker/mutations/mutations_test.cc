@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <map>
+#include <set>
 #include <string>
 
 #include "checker/explain/glossary.h"
@@ -60,7 +61,14 @@ void expect_readable(const CheckResult& result) {
 void expect_explained(const Report& finding, const Mutation& mutation, const Blame& blame) {
   const auto& topics = mutation.topics;
   EXPECT_NE(std::find(topics.begin(), topics.end(), finding.topic), topics.end()) << finding.topic;
-  EXPECT_LE(finding.witness.size(), mutation.witness_max);
+  // A cycle also brings the reads that show the order of its appends.
+  std::set<std::uint64_t> readers;
+  for (const CitedStep& step : finding.cited) {
+    if (!finding.cycle.empty() &&
+        !std::ranges::contains(finding.cycle, step.operation, &CycleEdge::from))
+      readers.insert(step.operation);
+  }
+  EXPECT_LE(finding.witness.size() - readers.size(), mutation.witness_max);
   for (const std::size_t index : blame.each) {
     EXPECT_TRUE(names(finding, index)) << "the witness lacks operation " << index;
   }

@@ -30,8 +30,8 @@ TEST(TxnExplained, ACycleIsAProofLineByLine) {
              "of y.",
              "    T3 = #2 by c3: read [1, 3, 4] of y, read [] of x, append 3 to z.",
              "Then T1 < T2 because T1 appended 8 to x and T2 read it.",
-             "And T2 < T3 because the longest read of z ends with 4, which T2 appended, and "
-             "lacks 3, which T3 appended.",
+             "And T2 < T3 because T2 read z with 4, which T2 appended, and without 3, which T3 "
+             "appended.",
              "But T3 < T1 because T3 read x without 8, which T1 appended: a contradiction."}));
 }
 
@@ -89,16 +89,13 @@ TEST(TxnExplained, AnOrderThatOnlyTheLevelDemandsIsProvedFirst) {
   EXPECT_EQ(stale[0].topic, "G-single-realtime");
   EXPECT_EQ(stale[0].witness, (Witness{0, 1, 2}));
   EXPECT_EQ(stale[0].argument,
-            (Lines{"Let T1 = #0 by c1: write 1 to x.", "    T2 = #1 by c2: write 2 to x.",
-                   "    T3 = #2 by c3: read 1 of x.",
-                   "Then key x had 1 before 2 because T1 returned at 0.001 s, before T2 was called "
-                   "at 0.002 s, "
-                   "and T2 wrote 2.",
-                   "Then key x had 2 before 1 because T2 returned at 0.003 s, before T3 was called "
-                   "at 0.004 s, "
-                   "and T3 read 1.",
-                   "Then T1 < T2 because T2 wrote 2 to x after T1 wrote 1.",
-                   "But T2 < T1 because T1 wrote 1 to x after T2 wrote 2: a contradiction."}));
+            (Lines{"Let T1 = #2 by c3: read 1 of x.", "    T2 = #1 by c2: write 2 to x.",
+                   "    T3 = #0 by c1: write 1 to x.",
+                   "Then key x had 1 before 2 because T3 returned at 0.001 s, before T2 was called "
+                   "at 0.002 s, and T2 wrote 2.",
+                   "Then T1 < T2 because T1 read 1 of x, which T2 later replaced with 2.",
+                   "But T2 < T1 because T2 returned at 0.003 s, before T1 was called at 0.004 s: a "
+                   "contradiction."}));
 }
 
 TEST(TxnExplained, TheCycleIsTheShortest) {

@@ -74,6 +74,7 @@ constexpr std::array kPaints = {
     Paint{"strong", {}, {}, {}, "font-size=\"13\" font-weight=\"700\""},
     Paint{"faint", kDim},
     Paint{"transaction", kBackground, kDim, "1.2", "rx=\"8\""},
+    Paint{"cited", "var(--mark,#fff3cd)"},
     Paint{"dependency", kBlue, kBlue},
     Paint{"anti", kBad, kBad, {}, "stroke-dasharray=\"8 4\""},
     Paint{"precedence", kDim, kDim, {}, "stroke-dasharray=\"2 4\""},

@@ -245,6 +245,7 @@ std::string surroundings_figure(const History& history, const Report& finding,
   const TimeWindow span = span_of(history, finding);
   renumbered.from = span.from_ns;
   renumbered.to = span.to_ns;
+  small.property = finding.property;
   small.reports.push_back(std::move(renumbered));
   return timeline_figure(small, around.shown).svg;
 }

@@ -1,16 +1,15 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "checker/history/history.h"
 #include "checker/verdict/verdict.h"
 
 namespace plumbline::reports {
 
-// A dependency cycle with its legend, as HTML: a box for each transaction, and clockwise arrows
-// with the kind and the reason of each dependency. Returns "" for fewer than two edges.
-// REQUIRES: the operations are in the history.
-std::string cycle_figure(const checker::History& history, std::vector<checker::CycleEdge> cycle);
+// The proof of a finding about transactions with its legend, as HTML: the cycle or the cited steps,
+// and below them each lemma. Returns "" if the report has none of these.
+// REQUIRES: the report is fitted to the history (proof.h).
+std::string cycle_figure(const checker::History& history, const checker::Report& report);
 
 }  // namespace plumbline::reports

@@ -155,7 +155,7 @@ std::string advice(const Page& page) {
 }
 
 std::string hero(const Page& page, const Report& report) {
-  if (!report.cycle.empty()) return cycle_figure(page.history, report.cycle);
+  if (std::string cycle = cycle_figure(page.history, report); !cycle.empty()) return cycle;
   if (report.witness.empty() || !has_order_in_time(page.history)) return "";
   return figure_html("Figure of the witness",
                      witness_figure(page.history, report.witness, broken_in_all(report)),

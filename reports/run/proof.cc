@@ -27,6 +27,19 @@ void drop_strangers(std::vector<std::uint64_t>& indices, const History& history)
   std::erase_if(indices, [&](std::uint64_t index) { return index >= history.operations.size(); });
 }
 
+void drop_strangers(std::vector<checker::CycleEdge>& edges, std::vector<checker::CitedStep>& cited,
+                    const History& history) {
+  const auto has = [&](std::uint64_t index, std::optional<std::uint64_t> step) {
+    return index < history.operations.size() &&
+           (!step || *step < history.operations[index].arguments.size());
+  };
+  std::erase_if(cited, [&](const auto& one) { return !has(one.operation, one.step); });
+  const bool fit = std::ranges::all_of(edges, [&](const checker::CycleEdge& edge) {
+    return has(edge.from, edge.from_step) && has(edge.to, edge.to_step);
+  });
+  if (!fit) edges.clear();
+}
+
 std::string argument(const Report& report) {
   if (report.argument.empty()) return "";
   std::string html = fmt::format("<div>\n<h3>{}</h3>\n<ol class=\"proof\">\n",
@@ -92,7 +105,8 @@ Report fitted(Report report, const History& history) {
   drop_strangers(report.witness, history);
   drop_strangers(report.undecided, history);
   const auto stranger = [&](std::uint64_t index) { return index >= history.operations.size(); };
-  if (std::ranges::any_of(report.cycle, stranger, &checker::CycleEdge::from)) report.cycle.clear();
+  drop_strangers(report.cycle, report.cited, history);
+  for (checker::Lemma& lemma : report.lemmas) drop_strangers(lemma.edges, lemma.cited, history);
   const auto has_stranger = [&](const std::vector<checker::ValidOrder::Step>& steps) {
     return std::ranges::any_of(steps, stranger, &checker::ValidOrder::Step::operation);
   };
@@ -106,16 +120,17 @@ Report fitted(Report report, const History& history) {
   return report;
 }
 
-// The operation at which each order breaks, if it is one and the same.
 std::optional<std::uint64_t> broken_in_all(const Report& report) {
   if (report.orders.empty() && report.valid_order && report.valid_order->refused.size() == 1) {
     return report.valid_order->refused[0].operation;
   }
+  std::uint64_t furthest = 0;
+  for (const OrderTried& tried : report.orders) furthest = std::max(furthest, tried.fails_at);
   std::optional<std::uint64_t> broken;
-  for (const checker::OrderTried& tried : report.orders) {
-    const std::uint64_t index = tried.order[tried.fails_at];
-    if (broken && *broken != index) return std::nullopt;
-    broken = index;
+  for (const OrderTried& tried : report.orders) {
+    if (tried.fails_at < furthest) continue;
+    if (broken && *broken != tried.order[furthest]) return std::nullopt;
+    broken = tried.order[furthest];
   }
   return broken;
 }

@@ -14,7 +14,7 @@ namespace plumbline::reports {
 // The report without operations and orders that do not fit the history, as files may hold them.
 checker::Report fitted(checker::Report report, const checker::History& history);
 
-// The operation at which each order breaks, if there are orders and it is one and the same.
+// The operation at which the orders that get furthest break, if it is one and the same.
 // Without orders, it is the only operation that cannot follow the valid order.
 // REQUIRES, as the next: the report is fitted.
 std::optional<std::uint64_t> broken_in_all(const checker::Report& report);

@@ -141,10 +141,10 @@ std::string what_went_wrong(const RunFiles& run, const Diagram& diagram) {
     html += "<p>" + markup(finding->sentence) + "</p>\n";
   }
   if (finding != nullptr && !finding->witness.empty()) {
+    const std::string cycle = cycle_figure(run.history, *finding);
     html += finding_table(run.history, *finding) +
-            (finding->cycle.empty()
-                 ? witness_drawn(run.history, finding->witness, broken_in_all(*finding))
-                 : cycle_figure(run.history, finding->cycle)) +
+            (cycle.empty() ? witness_drawn(run.history, finding->witness, broken_in_all(*finding))
+                           : cycle) +
             argument_and_orders(run.history, *finding);
   } else if (run.death) {
     html += death_html(*run.death, !run.stacks.empty());

@@ -44,15 +44,18 @@ TEST(CheckPage, SaysWhatIsWrongAndWhy) {
   EXPECT_THAT(section_of(page, "again"), HasSubstr("<code>plumbline check history.jsonl</code>"));
 }
 
-TEST(CheckPage, DrawsTheWitnessAndMarksWhatBreaksInEveryOrder) {
+TEST(CheckPage, DrawsTheWitnessAndMarksWhatBreaksTheLongestOrders) {
   Judged judged = judged_stale_read();
   const std::string why = section_of(page_of(judged), "why");
   EXPECT_EQ(occurrences(why, "class=\"unknown\""), 1U);
   EXPECT_EQ(occurrences(why, "class=\"ok broken\""), 1U);
   EXPECT_THAT(why, HasSubstr("class=\"broken-label\">✖ #6 read(orders/42) = 5</text>"));
   judged.result.reports[0].orders[1].fails_at = 1;
+  EXPECT_THAT(page_of(judged), HasSubstr("✖ #6 read")) << "the longer order counts";
+  judged.result.reports[0].orders[0].fails_at = 2;
+  judged.result.reports[0].orders[1].fails_at = 2;
   EXPECT_THAT(page_of(judged), Not(HasSubstr("broken\"")))
-      << "orders that break at different operations blame none of them";
+      << "orders that get equally far and break at different operations blame none of them";
 }
 
 TEST(CheckPage, ListsAllOrdersAndFoldsWhatIsTooMuch) {

@@ -13,7 +13,7 @@ import unittest
 
 from support import ROOT, Place, given, main
 from support.containers import require_hosts
-from support.pages import FENCE, FILE_MARK, blocks, missing_line, patched
+from support.pages import FENCE, FILE_MARK, Command, blocks, commands_in, missing_line, patched
 
 SERVER, PROGRAM, COMPOSE = (f"docs/start/test-a-{name}.md"
                             for name in ("server", "program", "compose-file"))
@@ -58,6 +58,13 @@ class Reader(unittest.TestCase):
 
 
 class Short(Reader):
+    def test_the_readme(self):
+        self.follow("README.md")
+
+    def test_the_remedy_of_the_readme(self):
+        [command] = [one for one in commands_in("README.md") if "'gzip " in one.line]
+        self.run_command(Command(command.line.replace("'gzip ", "'gzip --synchronous ")))
+
     def test_a_server(self):
         self.follow(SERVER)
         self.follow(SERVER_REFERENCE)

@@ -7,6 +7,7 @@
 #include "network/etcd/messages.pb.h"
 #include "nodes/base/base64.h"
 #include "nodes/etcd/dkv/dkv_json.h"
+#include "nodes/etcd/members/member_list.h"
 #include "nodes/fiber/read_in_room.h"
 #include "nodes/raft/membership.h"
 
@@ -141,10 +142,10 @@ GrpcStatus Dkv::describe(Yield& /*yield*/, const v0::StatusRequest& /*request*/,
                          const Caller& /*caller*/, v0::StatusReply& reply) {
   const raft::Raft& core = *group_.core();
   const Members& members = machine_of(group_).members();
-  for (const ReplicaId id : raft::members_of(core.configuration())) {
+  for (const etcdserverpb::Member& member : list_members(group_, core.configuration())) {
+    const ReplicaId id(static_cast<std::uint32_t>(member.id()));
     v0::Node node;
-    const etcdserverpb::Member* const member = members.find(id);
-    node.set_id(member == nullptr ? std::to_string(id.value) : member->name());
+    node.set_id(member.name().empty() ? std::to_string(id.value) : member.name());
     if (const auto address = members.client_address_of(id)) node.set_addr(text_of(*address));
     if (id == group_.options().self) reply.set_node_id(node.id());
     // A node that heals has two numbers for a time. As in MemberList, only the first is shown.

@@ -31,7 +31,8 @@ const char* plain_sentence_of(Action action) {
              "nodes reach it";
     case Action::kRepeatRecovery: return "run `plumbd recover` on it again";
     case Action::kExpectCluster:
-      return "give it the identity of its own cluster with --expect-cluster";
+      return "give it the identity of its own cluster with --expect-cluster, and a running member "
+             "of that cluster with --join-to";
     case Action::kChooseCluster:
       return "if both clusters are to run, name the servers of only one. Otherwise decide which is "
              "to go on, stop the nodes of the other, and move their directories away before they "

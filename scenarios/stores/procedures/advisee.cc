@@ -189,7 +189,10 @@ bool Advisee::carry_out_at(Machine* machine, const Advice& advice) {
       }
       break;
     case Action::kRepeatRecovery: return accept_loss({Action::kRecover, advice.node}, machine);
-    case Action::kExpectCluster: machine->unit.expected = console_.judge.meant(); break;
+    case Action::kExpectCluster:
+      if (machine->unit.expected == console_.judge.meant()) hands_.enlist(*machine);
+      machine->unit.expected = console_.judge.meant();
+      break;
     case Action::kConfirm:
       if (Process* const own = site_.process_on(*machine);
           own && own->store() == console_.judge.meant())

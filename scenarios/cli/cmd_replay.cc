@@ -198,7 +198,7 @@ std::string text_of_verdict(const scenarios::RunFile& file, const Replayed& repl
   return text + replayed.inspected.text;
 }
 
-// The witness if there is one, and otherwise the last events.
+// The witness if there is one, and otherwise the last faults and events.
 void print_briefly(const Replayed& replayed, std::size_t lines_max) {
   if (const checker::Report* const finding = witnessed_finding(replayed.result)) {
     print_text("the witness (>), with its messages and the faults; --events prints more:\n");
@@ -206,6 +206,13 @@ void print_briefly(const Replayed& replayed, std::size_t lines_max) {
          witness_lines(replayed.result.history, finding->witness, *replayed.trace, lines_max))
       print_text("%s\n", line.c_str());
     return;
+  }
+  const std::vector<std::string> faults =
+      fault_lines(*replayed.trace, failure_time(replayed.result).ns, lines_max / 4);
+  if (!faults.empty()) {
+    print_text("the last faults:\n");
+    for (const std::string& line : faults) print_text("%s\n", line.c_str());
+    lines_max -= faults.size() + 1;
   }
   const std::vector<std::string>& events = *replayed.events;
   const std::size_t shown = std::min(events.size(), lines_max);

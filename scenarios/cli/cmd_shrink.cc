@@ -100,6 +100,8 @@ void print_end(const ShrinkArguments& arguments, const scenarios::Scenario& give
              reports::counted(end.after.decisions(), "decision").c_str(), end.before.decisions(),
              reports::counted(end.trials, "run").c_str(),
              static_cast<unsigned long long>(end.seconds));
+  if (end.seconds >= arguments.time_budget)
+    print_text("the time budget has ended the search; a larger --time-budget may remove more\n");
   if (failed.whole == 0) {
     print_text("no neighbouring run was tried, so a retest cannot prove a fix; shrink it again\n");
   } else {

@@ -118,4 +118,12 @@ std::vector<std::string> witness_lines(const checker::History& history,
   return lines;
 }
 
+std::vector<std::string> fault_lines(const reports::Trace& trace, std::int64_t end_ns,
+                                     std::size_t lines_max) {
+  std::vector<std::string> lines;
+  for (TimedLine& line : last_faults(trace, end_ns, std::min(kFaultLinesMax, lines_max)))
+    lines.push_back(std::move(line.second));
+  return lines;
+}
+
 }  // namespace plumbline::cli

@@ -17,4 +17,8 @@ std::vector<std::string> witness_lines(const checker::History& history,
                                        const std::vector<std::uint64_t>& witness,
                                        const reports::Trace& trace, std::size_t lines_max);
 
+// The last faults that began before `end_ns`, for a failure without a witness.
+std::vector<std::string> fault_lines(const reports::Trace& trace, std::int64_t end_ns,
+                                     std::size_t lines_max);
+
 }  // namespace plumbline::cli

@@ -15,8 +15,8 @@ from support import ROOT, Place, given, main
 from support.containers import require_hosts
 from support.pages import FENCE, FILE_MARK, Command, blocks, commands_in, missing_line, patched
 
-SERVER, PROGRAM, COMPOSE = (f"docs/start/test-a-{name}.md"
-                            for name in ("server", "program", "compose-file"))
+SERVER, PROGRAM, COMPOSE, FLAKY = (f"docs/start/test-a-{name}.md"
+                                   for name in ("server", "program", "compose-file", "flaky-test"))
 SERVER_REFERENCE = "docs/testing/any-server.md"  # goes on with the files of the tutorial
 QUICK = ("sh test host",)
 ALL = (*QUICK, "sh test host long")
@@ -72,10 +72,13 @@ class Short(Reader):
     def test_a_program(self):
         self.follow(PROGRAM)
 
+    def test_a_flaky_test(self):
+        self.follow(FLAKY)
+
     def test_no_other_page_has_such_blocks(self):
         pages = {str(path.relative_to(ROOT)) for path in ROOT.glob("docs/**/*.md")
                  if "```sh test host" in path.read_text("utf-8")}
-        self.assertEqual(pages, {SERVER, SERVER_REFERENCE, PROGRAM, COMPOSE})
+        self.assertEqual(pages, {SERVER, SERVER_REFERENCE, PROGRAM, COMPOSE, FLAKY})
 
     def test_a_page_that_is_wrong_fails(self):
         page = "```text file a\none\ntwo\n```\n```diff file a\n one\n-two\n+three\n```\n"

@@ -42,9 +42,9 @@ std::string missing_evidence(scenarios::FaultKind kind, const scenarios::Scenari
   switch (shape_of(kind).evidence) {
     case kDroppedPacket:
     case kDelayedPacket:
-      return head +
-             ", because no packet met it; check that the nodes form one cluster, or raise "
-             "--fault-length";
+      return head + ", because no packet met it; check that the " +
+             (is_container ? "services talk to each other" : "nodes form one cluster") +
+             ", or raise --fault-length";
     case kResetPacket:
       return head + ", because no packet met it; let the clients keep their connections open";
     case kClockRead:

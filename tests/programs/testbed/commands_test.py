@@ -49,6 +49,12 @@ class Commands(explorer_test.Case):
         self.assertEqual(len({line["scenario"] for line in self.results("out")}), 5)
         self.assertIn("Shrunk and explained", self.read("out/suite.md"))
 
+    def test_shrink_says_if_its_budget_has_ended_it(self):
+        for budget in (0, 86400):
+            told = self.call("shrink", "--seed", 2, "--out", "small.json", "--time-budget", budget,
+                             code=0)
+            self.assertEqual("the time budget has ended" in told, budget == 0, told)
+
     def test_two_scenarios_with_one_name(self):
         text = CORRECTED.read_text("utf-8")
         self.write("kept/a.json", text.replace('"save_first": 1', '"save_first": 0'))

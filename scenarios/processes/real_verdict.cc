@@ -33,6 +33,7 @@ RunResult RealRun::judge() const {
     if (result.verdict == RunVerdict::kLiveness && !must_recover_)
       result.verdict = RunVerdict::kIndeterminate;
   }
+  if (must_recover_) result.checks.insert("liveness");
   const assertions::Tally& tally = cluster_->records().tally();
   result.assertions = tally.results();
   tally.add_doubts(result);

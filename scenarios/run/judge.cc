@@ -13,6 +13,7 @@
 #include "scenarios/run/identity.h"
 #include "scenarios/run/reload_check.h"
 #include "scenarios/run/rest_check.h"
+#include "scenarios/run/restore_check.h"
 #include "scenarios/run/run_inputs.h"
 #include "scenarios/run/service_check.h"
 #include "scenarios/run/sim_run.h"
@@ -37,7 +38,7 @@ void take(RunResult& result, RunVerdict verdict, const Violation& violation) {
 RunResult SimRun::judge() { return judge_seeking(sought_failure_); }
 
 RunResult SimRun::judge_seeking(const std::string& identity) {
-  RunResult result;
+  RunResult result{.checks = list_checks()};
   tally(result);
   result.history = cluster_.recorder().history();
   if (scenario_.subject().is_foreign)
@@ -55,6 +56,21 @@ RunResult SimRun::judge_seeking(const std::string& identity) {
   if (result.verdict == RunVerdict::kLiveness && result.nodes.empty())
     result.nodes = describe_nodes();
   return result;
+}
+
+// By the names that their failures have. The cluster adds its own.
+std::set<std::string> SimRun::list_checks() const {
+  std::set<std::string> checks;
+  for (const Invariant& invariant : cluster_.system().invariants) checks.insert(invariant.name);
+  if (!cluster_.has_stopped_for_damage()) {
+    if (scenario_.mode == Mode::kLiveness) checks.insert("liveness");
+    if (scenario_.strict || cluster_.promises_service()) checks.insert("failure-has-cause");
+  }
+  if (rest_ && rest_->is_done()) checks.insert({"books-balance", "work-is-done"});
+  if (reload_ && reload_->is_done()) checks.insert("memory-equals-disk");
+  if (restore_ && restore_->has_compared()) checks.insert("restored-store");
+  if (cluster_.memory().has_limit()) checks.insert("memory-budget");
+  return checks;
 }
 
 void SimRun::tally(RunResult& result) const {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
+#include <set>
 
 #include "checker/history/writer.h"
 #include "checker/verdict/verdict_json.h"
@@ -125,6 +126,14 @@ void add_counts(Json& line, const RunResult& result) {
       line["triggers"][probe].push_back(name_of(period.fault.kind));
   }
   if (!result.unused_overrides.empty()) line["unused_overrides"] = result.unused_overrides;
+}
+
+std::set<std::string> checks_of(const RunResult& result) {
+  std::set<std::string> checks = result.checks;
+  for (const checker::Report& report : result.checked.reports) {
+    if (report.verdict == checker::Verdict::kValid) checks.insert(report.property);
+  }
+  return checks;
 }
 
 void add_verdict(Json& json, const Scenario& scenario, const RunResult& result) {
@@ -311,6 +320,7 @@ std::string to_json(const ResultLine& line) {
   json["trace_hash"] = result.is_interrupted ? "" : hex16(result.trace_hash);
   json["events"] = result.events;
   add_counts(json, result);
+  if (result.verdict == RunVerdict::kPass) json["checks"] = checks_of(result);
   add_assertions(json, line);
   if (!result.cautions.empty()) json["notes"] = result.cautions;
   for (const Gap& gap : result.gaps) {

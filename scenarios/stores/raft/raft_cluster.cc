@@ -242,6 +242,7 @@ bool RaftCluster::has_any(NodeId node, Structure where) const {
 
 void RaftCluster::add_to(RunResult& result) const {
   result.durable_images_checked += invariants_.durable_images_checked();
+  result.checks.insert("invariants of Raft");
 }
 
 void RaftCluster::after_event(NodeId node) {

@@ -65,6 +65,10 @@ std::string last_lines_in_one(const std::string& log) {
   return text;
 }
 
+const char* property_of(const scenarios::CrashSpec& crash) {
+  return crash.fails_calls ? "error-handling" : "crash-consistency";
+}
+
 void judge_ending(const Outcome& outcome, RunResult& result) {
   programs::Stopped stopped =
       outcome.end ? programs::Stopped{"exit", outcome.end->text()} : *outcome.stopped;
@@ -232,6 +236,7 @@ void CommandCluster::add_to(RunResult& result) const {
   all.insert(command_->inputs().begin(), command_->inputs().end());
   result.inputs = inputs::named_from(scenario().program->folder, all);
   result.has_all_inputs = true;
+  result.checks = {scenario().has_crash_points() ? property_of(crash()) : "exit status 0"};
   if (host_ && host_->hosts() != nullptr) result.logs = host_->hosts()->outputs();
 }
 
@@ -272,7 +277,7 @@ void CommandCluster::judge_test(RunResult& result) const {
 void CommandCluster::judge_check(RunResult& result) const {
   judge_ending(*last_, result);
   const std::string detail = programs::detail_of_symptom(result);
-  const std::string property = crash().fails_calls ? "error-handling" : "crash-consistency";
+  const std::string property = property_of(crash());
   const auto is_known = [&](const std::string& cause) {
     return programs::is_known_cause(scenario(), property, scenarios::with_detail(cause, detail));
   };

@@ -17,9 +17,11 @@ function(plumbline_embed_in_reports function)
     SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 endfunction()
 
+plumbline_embed_in_reports(page_script page.js)
 plumbline_embed_in_reports(diagram_controls controls.html)
 plumbline_embed_in_reports(diagram_style style.css)
 plumbline_embed_in_reports(diagram_script
-  time.js run.js view.js sketch.js draw_arrows.js draw.js details.js find.js figure.js main.js)
+  time.js run.js view.js sketch.js draw_arrows.js draw.js details.js find.js figure.js
+  address.js main.js)
 
 add_subdirectory(story)

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "reports/diagram/page_files.h"
 #include "reports/sha256.h"
 #include "reports/text.h"
 
@@ -28,9 +29,9 @@ h1{font-size:1.5rem;margin:.3rem 0;overflow-wrap:anywhere}
 h2{font-size:1.2rem;margin:2rem 0 .6rem;border-bottom:1px solid var(--line)}
 h3{font-size:1.02rem;margin:1.2rem 0 .3rem;overflow-wrap:anywhere}
 .fold{border-bottom:1px solid var(--line);padding:.4rem 0}
-.fold>summary{cursor:pointer}
 .fold>summary h2{display:inline;border:0;font-size:1.05rem}
 code,pre,.mono{font-family:ui-monospace,"Liberation Mono",monospace;font-size:.9em}
+pre{white-space:pre-wrap;overflow-wrap:anywhere}
 a{color:var(--blue)}
 .strip{border-left:.6rem solid var(--dim);background:var(--box);padding:.7rem 1rem}
 .strip+.strip{margin-top:.8rem}
@@ -52,13 +53,23 @@ gap:0 2rem;align-items:start}
 #findings td{overflow-wrap:break-word}
 .hero{max-height:none;background:var(--box);padding:.5rem}
 .hero svg{max-width:100%;min-width:50rem;height:auto}
+#witness h2{margin-top:.8rem}
+#witness svg{min-width:0}
 .proof{background:var(--box);padding:.6rem .9rem;margin:0;list-style:none;overflow-wrap:anywhere;
 font-family:ui-monospace,"Liberation Mono",monospace;font-size:.9rem}
 .proof li{padding-left:6ch;text-indent:-6ch;white-space:pre-wrap}
-.word pre{background:var(--box);padding:.5rem .9rem;white-space:pre-wrap;overflow-wrap:anywhere}
+.word pre{background:var(--box);padding:.5rem .9rem}
 article:target{outline:2px solid var(--blue);outline-offset:.4rem}
-dl.facts{display:flex;flex-wrap:wrap;gap:.2rem 1.6rem;margin:.5rem 0}
-dl.facts div{min-width:6rem}
+dl.facts{display:flex;flex-wrap:wrap;gap:.1rem 1.4rem;margin:.5rem 0 0;font-size:.9rem;
+line-height:1.35}
+dl.facts div{min-width:3rem}
+dl.terms{display:grid;grid-template-columns:max-content 1fr;gap:.3rem 1rem;margin:.5rem 0}
+dl.terms dt{font-size:inherit}
+dl.terms span{display:inline-block}
+summary{cursor:pointer}
+nav{margin-bottom:.4rem;font-size:.9rem}
+.strip p,.strip ul{margin:.4rem 0;overflow-wrap:anywhere}
+.strip ul{padding-left:1.2rem}
 dt{color:var(--dim);font-size:.82rem}
 dd{margin:0;overflow-wrap:anywhere}
 .scroll{overflow:auto;max-height:36rem;border:1px solid var(--line)}
@@ -67,13 +78,13 @@ caption{text-align:left;color:var(--dim);padding:.2rem .4rem}
 th,td{text-align:left;padding:.14rem .5rem;border-bottom:1px solid var(--line);vertical-align:top;
 overflow-wrap:anywhere}
 th{overflow-wrap:normal;position:sticky;top:0;background:var(--box)}
-.n{text-align:right;white-space:nowrap}
+.n{text-align:right}
+td.n{white-space:nowrap}
 tr.hit td{background:var(--mark)}
 tr.in td:first-child{border-left:4px solid var(--orange)}
 tr:target td{outline:2px solid var(--blue)}
 .command{display:flex;gap:.5rem;align-items:flex-start;margin:.4rem 0}
-.command pre{flex:1;margin:0;padding:.5rem .7rem;background:var(--box);border:1px solid var(--line);
-white-space:pre-wrap;overflow-wrap:anywhere}
+.command pre{flex:1;margin:0;padding:.5rem .7rem;background:var(--box);border:1px solid var(--line)}
 button,input{font:inherit;color:inherit;background:var(--bg);border:1px solid var(--dim);
 border-radius:.25rem;padding:.2rem .7rem;min-height:1.9rem}
 input{width:min(30rem,100%);margin:.3rem 0}
@@ -83,6 +94,17 @@ input{width:min(30rem,100%);margin:.3rem 0}
 .nowrap{white-space:nowrap}
 [hidden]{display:none!important}
 svg{display:block}
+@media (max-width:60rem){#witness svg{max-width:none}}
+@media (max-width:40rem){main{padding:.6rem}h1{font-size:1.2rem}.strip{padding:.5rem .6rem}
+dl.terms{display:block}
+.command{flex-wrap:wrap;justify-content:flex-end;gap:.2rem}.command pre{flex-basis:100%}
+th,td{overflow-wrap:normal;padding:.14rem .3rem}
+.stacked,.stacked tbody,.stacked caption{display:block}
+.stacked thead,.stacked td:not([data-label]){display:none}
+.stacked tr{display:flex;flex-wrap:wrap;padding:.2rem 0;border-bottom:1px solid var(--line)}
+.stacked tr.hit{background:var(--mark)}
+.stacked td{border:0;padding:0 .3rem;text-align:left;overflow-wrap:anywhere;min-width:0}
+.stacked td::before{content:attr(data-label) " ";color:var(--dim);font-size:.85em}}
 @media (prefers-reduced-motion:reduce){*{scroll-behavior:auto!important;
 transition:none!important}}
 @media print{:root,:root[data-theme=dark],:root:not([data-theme=light]){color-scheme:light;
@@ -92,51 +114,6 @@ section{break-inside:auto}h2,h3{break-after:avoid}svg{max-width:100%;height:auto
 .scroll{max-height:none;overflow:visible}
 button,input{display:none}}
 )css";
-
-// Nothing here is needed to read the page. The clipboard may be closed to a page from file://, so
-// the fallback selects the command and asks the browser to copy the selection.
-constexpr std::string_view kScript = R"js(
-"use strict";
-const all=(selector,root=document)=>Array.from(root.querySelectorAll(selector));
-all("[data-script]").forEach(element=>{element.hidden=false;});
-const say=text=>{document.getElementById("said").textContent=text;};
-function copySelected(node){
-  const range=document.createRange();range.selectNodeContents(node);
-  const selection=window.getSelection();selection.removeAllRanges();selection.addRange(range);
-  return document.execCommand("copy");
-}
-all("button.copy").forEach(button=>button.addEventListener("click",async()=>{
-  const source=button.parentElement.querySelector("code");
-  let done=false;
-  try{await navigator.clipboard.writeText(source.textContent);done=true;}
-  catch(refused){done=copySelected(source);}
-  button.textContent=done?"copied":"selected: press Ctrl+C";
-  say(done?"Command copied":"Command selected");
-}));
-all("input.filter").forEach(input=>input.addEventListener("input",()=>{
-  const words=input.value.toLowerCase().split(/\s+/).filter(Boolean);
-  const rows=all("tbody tr",document.getElementById(input.dataset.table));
-  let shown=0;
-  rows.forEach(row=>{
-    const text=row.textContent.toLowerCase();
-    const keep=words.every(word=>text.includes(word));
-    row.hidden=!keep;if(keep)shown+=1;
-  });
-  say(shown+" of "+rows.length+" rows");
-}));
-const theme=document.getElementById("theme");
-const dark=()=>{
-  const chosen=document.documentElement.dataset.theme;
-  return chosen?chosen==="dark":window.matchMedia("(prefers-color-scheme: dark)").matches;
-};
-const nameTheme=()=>{theme.textContent=dark()?"☀ light":"☾ dark";};
-theme.addEventListener("click",()=>{
-  document.documentElement.dataset.theme=dark()?"light":"dark";nameTheme();
-});
-window.matchMedia("(prefers-color-scheme: dark)").addEventListener("change",nameTheme);
-nameTheme();
-window.addEventListener("beforeprint",()=>all("details").forEach(part=>{part.open=true;}));
-)js";
 
 std::string policy(std::string_view style, std::string_view script) {
   return fmt::format(
@@ -154,11 +131,11 @@ std::string identifier(std::string_view caption) {
   return id;
 }
 
-std::string copied_box(std::string_view html) {
+std::string copied_box(std::string_view html, std::string_view attributes_html = "") {
   return fmt::format(
-      "<div class=\"command\"><pre><code>{}</code></pre>"
+      "<div class=\"command\"{}><pre><code>{}</code></pre>"
       "<button type=\"button\" class=\"copy\" data-script hidden>copy</button></div>\n",
-      html);
+      attributes_html, html);
 }
 
 }  // namespace
@@ -166,7 +143,7 @@ std::string copied_box(std::string_view html) {
 std::string whole_page(std::string_view title, std::string_view body_html,
                        std::string_view more_style, std::string_view more_script) {
   const std::string style = std::string(kStyle).append(more_style);
-  const std::string script = std::string(kScript).append(more_script);
+  const std::string script = std::string(page_script()).append(more_script);
   std::string out = fmt::format(
       "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
       "<meta http-equiv=\"Content-Security-Policy\" content=\"{}\">\n"
@@ -195,20 +172,22 @@ std::string badge(std::string_view icon, std::string_view word) {
 }
 
 std::string section(std::string_view id, std::string_view heading, std::string_view html) {
+  if (html.empty()) return "";
   return fmt::format("<section id=\"{0}\" aria-labelledby=\"h-{0}\">\n<h2 id=\"h-{0}\">{1}</h2>\n",
                      id, markup(heading)) +
          std::string(html) + "</section>\n";
 }
 
 std::string folded_section(std::string_view id, std::string_view heading, std::string_view html) {
+  if (html.empty()) return "";
   return fmt::format(
       "<section id=\"{0}\" aria-labelledby=\"h-{0}\">\n<details class=\"fold\"><summary>"
       "<h2 id=\"h-{0}\">{1}</h2></summary>\n{2}</details>\n</section>\n",
       id, markup(heading), html);
 }
 
-std::string command_box(std::string_view command) {
-  return command.empty() ? "" : copied_box(markup(command));
+std::string command_box(std::string_view command, std::string_view attributes_html) {
+  return command.empty() ? "" : copied_box(markup(command), attributes_html);
 }
 
 std::string preformatted_box(std::string_view text) { return copied_box(markup_lines(text)); }
@@ -247,6 +226,7 @@ Table::Table(std::string_view caption, std::vector<Column> columns, Filter filte
 
 Table& Table::row(const std::vector<std::string>& cells_html, std::string_view css_class,
                   std::string_view id) {
+  has_rows_ = true;
   html_ += "<tr";
   if (!css_class.empty()) html_ += fmt::format(" class=\"{}\"", css_class);
   if (!id.empty()) html_ += fmt::format(" id=\"{}\"", id);
@@ -259,6 +239,8 @@ Table& Table::row(const std::vector<std::string>& cells_html, std::string_view c
   return *this;
 }
 
-std::string Table::finish() && { return std::move(html_ += "</tbody></table></div>\n"); }
+std::string Table::finish() && {
+  return has_rows_ ? std::move(html_ += "</tbody></table></div>\n") : "";
+}
 
 }  // namespace plumbline::reports

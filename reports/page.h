@@ -22,11 +22,12 @@ std::string whole_page(std::string_view title, std::string_view body_html,
 // Icon, word and, as an addition, colour.
 std::string verdict_badge(SeedVerdict verdict);
 std::string badge(std::string_view icon, std::string_view word);
+// Both are empty without `html`.
 std::string section(std::string_view id, std::string_view heading, std::string_view html);
 // Only its heading shows until the reader opens it.
 std::string folded_section(std::string_view id, std::string_view heading, std::string_view html);
 // A command in a box, with a button that copies it (shown only where the script runs).
-std::string command_box(std::string_view command);
+std::string command_box(std::string_view command, std::string_view attributes_html = "");
 // The same for a text of many lines.
 std::string preformatted_box(std::string_view text);
 // Something a reader must know before believing the page: truncation, unreadable files.
@@ -40,6 +41,7 @@ struct Column {
 };
 
 // A table row by row. End tags that HTML makes optional are left out: a trace has many rows.
+// Without a row, there is no table.
 class Table {
  public:
   // `filter` gives it a box that hides rows without the text typed, where the script runs.
@@ -54,6 +56,7 @@ class Table {
  private:
   std::vector<Column> columns_;
   std::string html_;
+  bool has_rows_ = false;
 };
 
 }  // namespace plumbline::reports

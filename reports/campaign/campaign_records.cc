@@ -58,6 +58,8 @@ CampaignRecord campaign_in(const Json& json) {
                          count_in(member(json, "crash_points"), "groups")};
   for (const auto& [name, faults] : member(json, "demands").items())
     record.demands[name] = named_faults_in(faults);
+  record.fails_calls = member(member(json, "crash_points"), "fails_calls") == true;
+  for (const std::string& kind : texts_in(member(json, "faults"))) record.faults.insert(kind);
   return record;
 }
 
@@ -128,12 +130,14 @@ std::string to_line(const CampaignRecord& record) {
                {"local_scenarios", record.local_scenarios},
                {"stores", record.stores},
                {"programs", programs},
+               {"faults", record.faults},
                {"probes", probes}};
   if (record.crash_points)
     json["crash_points"] = {
         {"checked", record.crash_points->part}, {"begun", record.crash_points_begun},
         {"all", record.crash_points->whole},    {"groups_checked", record.crash_groups.part},
-        {"groups", record.crash_groups.whole},  {"disks_put_off", record.disks_put_off}};
+        {"groups", record.crash_groups.whole},  {"disks_put_off", record.disks_put_off},
+        {"fails_calls", record.fails_calls}};
   if (!record.demands.empty()) json["demands"] = record.demands;
   return dumped(json);
 }
@@ -189,16 +193,21 @@ std::vector<std::string> incomplete_shards(const std::vector<CampaignRecord>& re
   return sentences;
 }
 
+std::string replay_by_seed(const SeedLine& line, const std::vector<CampaignRecord>& records) {
+  return portable_replay(line, records, "", "");
+}
+
 void add_portable_replays(const std::vector<CampaignRecord>& records, const std::string& artifact,
                           SuiteSummary& summary) {
   // A seed that has left no folder, as one that passed, replays only by its number.
   const auto correct = [&](SeedLine& line) {
-    if (line.run.empty()) line.replay = portable_replay(line, records, "", "");
+    if (line.run.empty()) line.replay = replay_by_seed(line, records);
   };
   for (SeedLine& line : summary.seeds) correct(line);
   for (Cluster& cluster : summary.clusters) {
     for (SeedLine& line : cluster.examples) correct(line);
     cluster.portable_replay = portable_replay(cluster.first(), records, artifact, summary.folder);
+    cluster.replay_by_seed = replay_by_seed(cluster.first(), records);
   }
 }
 
@@ -246,6 +255,7 @@ void add_crash_points(const std::vector<CampaignRecord>& records, SuiteSummary& 
   share.part =
       std::ranges::min_element(checked, {}, [](const auto& one) { return one.second; })->second;
   summary.crash_points = share;
+  summary.fails_calls = newest->fails_calls;
   std::string note = fmt::format(
       "checked {} of {} ({}), on {}", with_commas(share.part), counted(share.whole, "crash point"),
       percent_text(share.part, share.whole), counted(summary.total(), "disk"));
@@ -261,6 +271,8 @@ void add_crash_points(const std::vector<CampaignRecord>& records, SuiteSummary& 
                                      counted(unchecked, "disk")));
   }
   summary.notes.insert(summary.notes.begin(), note);
+  if (share.part == share.whole && checked.size() == newest->shards)
+    summary.plain_notes.insert(note);
 }
 
 void add_demands(const std::vector<CampaignRecord>& records, SuiteSummary& summary) {
@@ -287,6 +299,13 @@ void add_demands(const std::vector<CampaignRecord>& records, SuiteSummary& summa
   std::vector<CampaignRecord> in_shards = records;
   std::erase_if(in_shards, [](const CampaignRecord& record) { return record.shards == 1; });
   summary.lacks_shards = !incomplete_shards(in_shards).empty();
+}
+
+void add_known_names(const std::vector<CampaignRecord>& records, SuiteSummary& summary) {
+  for (const CampaignRecord& record : records) {
+    for (const auto& [name, file] : record.scenarios) summary.known_scenarios.insert(name);
+    summary.known_faults.insert(record.faults.begin(), record.faults.end());
+  }
 }
 
 void add_stores(const std::vector<CampaignRecord>& records, SuiteSummary& summary) {

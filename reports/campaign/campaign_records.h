@@ -38,9 +38,11 @@ struct CampaignRecord {
   // Of `plumbline crash`, once it has ended: the points for which this shard has done its part.
   std::optional<Share> crash_points = {};
   std::uint64_t crash_points_begun = 0;
-  Share crash_groups = {};          // those that have one of `crash_points`
-  Demands demands = {};             // only those count that `scenarios` still has
-  std::uint64_t disks_put_off = 0;  // and not checked, because a failure explains them
+  Share crash_groups = {};            // those that have one of `crash_points`
+  Demands demands = {};               // only those count that `scenarios` still has
+  std::uint64_t disks_put_off = 0;    // and not checked, because a failure explains them
+  bool fails_calls = false;           // at its crash points, in place of losses of power
+  std::set<std::string> faults = {};  // the kinds that are possible in its scenarios
 };
 
 // One line, without its end.
@@ -58,6 +60,10 @@ std::vector<KnownProbe> probes_of(const std::vector<CampaignRecord>& records);
 // counts the others.
 std::vector<std::string> incomplete_shards(const std::vector<CampaignRecord>& records);
 
+// The command that replays a seed in any checkout, with the commit as a comment. Empty if the seed
+// does not determine the run.
+std::string replay_by_seed(const SeedLine& line, const std::vector<CampaignRecord>& records);
+
 // Sets Cluster::portable_replay. A run that its seed does not determine is named by its folder in
 // the CI artifact `artifact`; without an artifact it gets no such command.
 void add_portable_replays(const std::vector<CampaignRecord>& records, const std::string& artifact,
@@ -74,6 +80,9 @@ void add_crash_points(const std::vector<CampaignRecord>& records, SuiteSummary& 
 
 // Sets what gaps_of() needs to know about the campaigns.
 void add_demands(const std::vector<CampaignRecord>& records, SuiteSummary& summary);
+
+// Sets SuiteSummary::known_scenarios and known_faults.
+void add_known_names(const std::vector<CampaignRecord>& records, SuiteSummary& summary);
 
 // Fills SuiteSummary::stores. A scenario whose store no record names keeps a row of its own.
 void add_stores(const std::vector<CampaignRecord>& records, SuiteSummary& summary);

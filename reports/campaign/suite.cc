@@ -83,8 +83,10 @@ class Collector {
       note(fmt::format("{} ({}, first {} of {})", caution.text, counted(caution.seeds, "seed"),
                        seed_text(caution.first.seed), caution.first.scenario));
     }
-    for (const auto& [scenario, pass] : first_passes_)
+    for (const auto& [scenario, pass] : first_passes_) {
       note(fmt::format("seed {} of {} {}", seed_text(pass.first.seed), scenario, pass.text));
+      summary_.plain_notes.insert(summary_.notes.back());
+    }
     if (repeated_ > 0) note(counted(repeated_, "repeated record") + " counted once");
     std::sort(summary_.seeds.begin(), summary_.seeds.end(), [](const auto& a, const auto& b) {
       return std::tie(a.scenario, a.seed, a.future) < std::tie(b.scenario, b.seed, b.future);
@@ -188,6 +190,7 @@ class Collector {
     if (line.verdict == SeedVerdict::kPass) {
       passing_traits_[line.scenario].add(json);
       keep_first_pass(json, line);
+      for (const std::string& name : texts_in(member(json, "checks"))) ++summary_.checks[name];
     } else {
       cluster(json, line);
     }
@@ -345,6 +348,18 @@ std::string Cluster::shape() const {
 
 double SuiteSummary::seeds_per_cpu_second() const {
   return cpu_us == 0 ? 0.0 : static_cast<double>(total()) * 1e6 / static_cast<double>(cpu_us);
+}
+
+std::string SuiteSummary::describe_size() const {
+  const std::string seeds = counted(total(), seed_noun());
+  if (crash_points) return seeds;
+  // Real runs have no events and no simulated time.
+  if (events == 0 && operations.total() > 0)
+    return seeds + ", " + counted(operations.total(), "operation");
+  const bool is_of_command = events > 0 && functions.empty();
+  return fmt::format("{}, {}{:.1f} seeds per processor second", seeds,
+                     is_of_command ? "" : fmt::format("{:.2f} simulated hours, ", virtual_hours()),
+                     seeds_per_cpu_second());
 }
 
 std::vector<std::string> SuiteSummary::probes_never_reached() const {

@@ -99,6 +99,7 @@ struct Cluster {
   std::string preemptions = {};  // where that run has them: "at add (server+0x11a9)"
   std::string stacks = {};       // A few lines, of its first seed.
   std::set<std::string> former_identities = {};  // Of its seeds, as earlier releases had them.
+  std::string replay_by_seed = {};  // Needs no file of the run; empty if there is no such command.
 
   const std::string& key() const { return identity.empty() ? signature : identity; }
   const SeedLine& first() const { return examples.front(); }
@@ -172,14 +173,23 @@ struct SuiteSummary {
   std::map<std::string, std::map<std::pair<Gap::Kind, std::string>, GapOfRuns>> gaps_of_runs = {};
   Demands demands = {};
   std::map<std::string, Share> crash_groups = {};  // by scenario: those with a checked point
+  // -- For tested.h.
+  std::map<std::string, std::uint64_t> checks = {};  // how many seeds have passed each
+  std::set<std::string> known_scenarios = {};  // of the campaigns, whether they have run or not
+  std::set<std::string> known_faults = {};     // the kinds that those scenarios could have had
+  bool fails_calls = false;                    // at the crash points, in place of losses of power
+  std::set<std::string> plain_notes = {};      // those of `notes` that warn of nothing
 
   // The rows of a report that has only one table of verdicts, and the heading of their names.
   const std::map<std::string, VerdictCounts>& rows() const {
     return stores.empty() ? scenarios : stores;
   }
   std::string_view row_heading() const { return stores.empty() ? "scenario" : "store"; }
+  std::string_view seed_noun() const { return crash_points ? "disk" : "seed"; }
 
   std::uint64_t total() const { return total_of(verdicts); }
+  // "5 seeds, 0.04 simulated hours, 8.1 seeds per processor second", as far as the mode has them.
+  std::string describe_size() const;
   double virtual_hours() const { return static_cast<double>(virtual_ms) / 3'600'000.0; }
   double seeds_per_cpu_second() const;  // 0 when no processor time is known.
   std::vector<std::string> probes_never_reached() const;

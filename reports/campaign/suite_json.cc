@@ -1,5 +1,6 @@
 #include "reports/campaign/sufficiency.h"
 #include "reports/campaign/suite_formats.h"
+#include "reports/campaign/tested.h"
 #include "reports/json_fields.h"
 #include "reports/text.h"
 
@@ -97,6 +98,7 @@ std::string suite_json(const SuiteSummary& summary) {
   Json json = {{"format", 1},
                {"builds", summary.builds},
                {"totals", totals_json(summary)},
+               {"tested", tested_json(summary)},
                {"scenarios", Json::object()},
                {"clusters", Json::array()},
                {"functions", Json::object()},

@@ -2,6 +2,7 @@
 
 #include "reports/campaign/sufficiency.h"
 #include "reports/campaign/suite_formats.h"
+#include "reports/campaign/tested.h"
 #include "reports/campaign/tracking.h"
 #include "reports/text.h"
 
@@ -24,9 +25,7 @@ std::string fenced(std::string_view command) {
 
 std::string markdown_headline(const SuiteSummary& summary) {
   const std::string when = summary.occasion.text();
-  return fmt::format("{}, {:.2f} simulated hours, {:.1f} seeds per processor second{}\n\n",
-                     counted(summary.total(), "seed"), summary.virtual_hours(),
-                     summary.seeds_per_cpu_second(), when.empty() ? "" : "; " + text_cell(when));
+  return summary.describe_size() + (when.empty() ? "" : "; " + text_cell(when)) + "\n\n";
 }
 
 std::string verdict_table(const SuiteSummary& summary) {
@@ -45,11 +44,13 @@ std::string verdict_table(const SuiteSummary& summary) {
   return out + "\n";
 }
 
-std::string cluster_text(const Cluster& cluster, const std::string& status) {
+std::string cluster_text(const SuiteSummary& summary, const Cluster& cluster) {
+  const std::string status = summary.status_of(cluster);
   const VerdictLook& look = look_of(cluster.verdict);
-  std::string out = fmt::format("### {} {}: {} ({}{}{})\n\n{}\n\n", look.icon, look.word,
-                                text_cell(cluster.shape()), counted(cluster.count, "seed"),
-                                status.empty() ? "" : ", ", status, text_cell(cluster.sentence));
+  std::string out =
+      fmt::format("### {} {}: {} ({}{}{})\n\n{}\n\n", look.icon, look.word,
+                  text_cell(cluster.shape()), counted(cluster.count, summary.seed_noun()),
+                  status.empty() ? "" : ", ", status, text_cell(cluster.sentence));
   if (!cluster.identity.empty()) out += "Identity: " + text_cell(cluster.identity) + "\n\n";
   if (!cluster.explained_run.empty())
     out += "Shrunk and explained: " + text_cell(cluster.explained_run) + "/report.html\n\n";
@@ -70,7 +71,7 @@ std::string cluster_sections(const SuiteSummary& summary) {
   std::string out;
   std::size_t told = 0;
   for (const Cluster& cluster : summary.clusters) {
-    std::string text = cluster_text(cluster, summary.status_of(cluster));
+    std::string text = cluster_text(summary, cluster);
     if (told == kClusters || out.size() + text.size() > kBytesMax / 2) break;
     out += text;
     ++told;
@@ -142,7 +143,7 @@ std::string suite_markdown(const SuiteSummary& summary) {
   }
   for (const auto& [what, count] : summary.cautions)
     out += "> **Caution:** " + text_cell(what) + ": " + with_commas(count) + "\n\n";
-  out += summary.properties.markdown_table(summary.total());
+  out += tested_markdown(summary) + summary.properties.markdown_table(summary.total());
   out += tracked_markdown(summary) + verdict_table(summary) + cluster_sections(summary);
   if (!summary.functions.empty()) out += function_table(summary);
   out += first_write_table(summary) + probe_list(summary);

@@ -7,14 +7,18 @@
 
 #include "reports/campaign/sufficiency.h"
 #include "reports/campaign/suite_formats.h"
+#include "reports/campaign/tested.h"
 #include "reports/campaign/tracking.h"
 #include "reports/page.h"
+#include "reports/run/stacks.h"
+#include "reports/run_links.h"
 #include "reports/text.h"
 
 namespace plumbline::reports {
 namespace {
 
 constexpr std::size_t kClustersMax = 200;
+constexpr std::size_t kGroupSentenceMax = 2'000;
 constexpr std::size_t kSlowest = 20;
 
 SeedVerdict worst_of(const SuiteSummary& summary) {
@@ -27,7 +31,7 @@ SeedVerdict worst_of(const SuiteSummary& summary) {
 
 std::string headline(const SuiteSummary& summary) {
   if (summary.total() == 0) return "Nothing ran";
-  const std::string seeds = counted(summary.total(), "seed");
+  const std::string seeds = counted(summary.total(), summary.seed_noun());
   const bool is_open = summary.worst_open_failure().has_value();
   if (summary.failures() == 0 && is_open) return "no failure in " + seeds + ", but a retest fails";
   if (summary.failures() == 0) {
@@ -44,6 +48,21 @@ std::string headline(const SuiteSummary& summary) {
   return line;
 }
 
+// The pass first, and then the other verdicts that occur.
+std::vector<SeedVerdict> verdicts_shown(const SuiteSummary& summary) {
+  std::vector<SeedVerdict> shown = {SeedVerdict::kPass};
+  for (const SeedVerdict verdict : kAllSeedVerdicts) {
+    if (verdict != SeedVerdict::kPass && count_of(summary.verdicts, verdict) > 0)
+      shown.push_back(verdict);
+  }
+  return shown;
+}
+
+// A real run has no events, and the events of a crash point are only those of its check.
+bool has_simulated_seeds(const SuiteSummary& summary) {
+  return summary.events > 0 && !summary.crash_points;
+}
+
 std::string strip(const SuiteSummary& summary) {
   const SeedVerdict worst = worst_of(summary);
   const OutcomeCounts& ops = summary.operations;
@@ -51,48 +70,53 @@ std::string strip(const SuiteSummary& summary) {
       fmt::format("<div class=\"strip {}\">\n<h1>{} {}</h1>\n<dl class=\"facts\">\n",
                   look_of(worst).name, verdict_badge(worst), markup(headline(summary)));
   html += fact("date", summary.occasion.date) + fact("commit", summary.occasion.commit);
-  for (const SeedVerdict verdict : kAllSeedVerdicts) {
+  for (const SeedVerdict verdict : verdicts_shown(summary)) {
     const VerdictLook& look = look_of(verdict);
     html += fact(fmt::format("{} {}", look.icon, look.name),
                  with_commas(count_of(summary.verdicts, verdict)));
   }
-  html += fact("simulated hours", fmt::format("{:.2f}", summary.virtual_hours()));
-  html += fact("seeds per processor second", fmt::format("{:.1f}", summary.seeds_per_cpu_second()));
-  html += fact("events", with_commas(summary.events));
-  html += fact("operations",
-               fmt::format("{}: {} ok, {} failed, {} unknown", with_commas(ops.total()),
-                           percent_text(ops.ok, ops.total()), percent_text(ops.fail, ops.total()),
-                           percent_text(ops.unknown, ops.total())));
+  if (has_simulated_seeds(summary)) {
+    html += fact("simulated time", summary.virtual_hours() < 1
+                                       ? with_commas(summary.virtual_ms / 1'000) + " s"
+                                       : fmt::format("{:.2f} hours", summary.virtual_hours()));
+    html +=
+        fact("seeds per processor second", fmt::format("{:.1f}", summary.seeds_per_cpu_second()));
+    html += fact("events", with_commas(summary.events));
+  }
+  if (ops.total() > 0) {
+    html += fact("operations",
+                 fmt::format("{}: {} ok, {} failed, {} unknown", with_commas(ops.total()),
+                             percent_text(ops.ok, ops.total()), percent_text(ops.fail, ops.total()),
+                             percent_text(ops.unknown, ops.total())));
+  }
   return html + fact("build", fmt::format("{}", fmt::join(summary.builds, ", "))) +
          "</dl>\n</div>\n";
 }
 
-// A run directory as a relative link, or nothing for a name that could lead anywhere else: the page
-// may have come from another machine.
+// Only the words for a name that could lead anywhere else: the results may have come from another
+// machine.
 std::string link_to(const std::string& run, const std::string& words) {
-  if (!is_run_folder(run)) return words;
-  std::string path;
-  for (const char c : run) {
-    const bool plain_character = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                                 (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.' ||
-                                 c == '/';
-    path +=
-        plain_character ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return fmt::format("<a href=\"{}/report.html\">{}</a>", path, words);
+  return is_run_folder(run) ? page_link(run + "/report.html", words) : words;
 }
 
-std::string cluster_html(const Cluster& cluster, const std::string& status) {
-  std::string html =
-      fmt::format("<div class=\"strip {}\">\n<h3>{} {}: {}{}{}</h3>\n<p>{}</p>\n",
-                  look_of(cluster.verdict).name, verdict_badge(cluster.verdict),
-                  markup(shortened(cluster.shape(), 200)), counted(cluster.count, "seed"),
-                  status.empty() ? "" : ", ", status, markup(shortened(cluster.sentence, 700)));
-  if (!cluster.stacks.empty()) html += preformatted_box(cluster.stacks);
+std::string replay_boxes(const Cluster& cluster) {
+  const SeedLine& first = cluster.first();
+  if (!is_run_folder(first.run)) return command_box(first.replay);
+  return run_command_box(first.replay, first.run) + seed_command_box(cluster.replay_by_seed);
+}
+
+std::string cluster_html(const SuiteSummary& summary, const Cluster& cluster) {
+  const std::string status = summary.status_of(cluster);
+  std::string html = fmt::format(
+      "<div class=\"strip {}\">\n<h3>{} {}: {}{}{}</h3>\n<p>{}</p>\n",
+      look_of(cluster.verdict).name, verdict_badge(cluster.verdict),
+      markup(shortened(cluster.shape(), 200)), counted(cluster.count, summary.seed_noun()),
+      status.empty() ? "" : ", ", status, markup(shortened(cluster.sentence, kGroupSentenceMax)));
   if (!cluster.explained_run.empty()) {
     html += "<p><b>" + link_to(cluster.explained_run, "The shrunk run, with its chain of causes") +
             "</b></p>\n";
   }
+  if (!cluster.stacks.empty()) html += stacks_box(cluster.stacks);
   if (!cluster.preemptions.empty())
     html += "<p>It preempts " + markup(cluster.preemptions) + ".</p>\n";
   if (!cluster.identity.empty())
@@ -104,7 +128,7 @@ std::string cluster_html(const Cluster& cluster, const std::string& status) {
   if (!cluster.frequent_faults.empty()) {
     html += "<p>Most frequent faults: " + markup(cluster.frequent_faults) + "</p>\n";
   }
-  html += command_box(cluster.first().replay) + "<p>Seeds:";
+  html += replay_boxes(cluster) + (summary.crash_points ? "<p>Disks:" : "<p>Seeds:");
   const char* before = "";
   for (const SeedLine& line : cluster.examples) {
     html += fmt::format("{} {} of {}", before, link_to(line.run, seed_text(line.seed)),
@@ -122,10 +146,10 @@ std::string clusters(const SuiteSummary& summary) {
     if (summary.has_memory) break;
     gone += "<p>Gone since the baseline: " + markup(shortened(signature, 200)) + "</p>\n";
   }
-  if (summary.clusters.empty()) return section("failures", "Failures", "<p>None.</p>\n" + gone);
+  if (summary.clusters.empty()) return gone;
   std::string html;
   for (std::size_t i = 0; i < summary.clusters.size() && i < kClustersMax; ++i) {
-    html += cluster_html(summary.clusters[i], summary.status_of(summary.clusters[i]));
+    html += cluster_html(summary, summary.clusters[i]);
   }
   if (summary.clusters.size() > kClustersMax) {
     html += banner(fmt::format("{} more groups of failures are in suite.json, under clusters",
@@ -134,26 +158,25 @@ std::string clusters(const SuiteSummary& summary) {
   return section("failures", "Failures, grouped by signature", html + gone);
 }
 
-std::string verdict_table(const std::string& heading,
+std::string verdict_table(const SuiteSummary& summary, const std::string& heading,
                           const std::map<std::string, VerdictCounts>& rows) {
-  std::vector<Column> columns = {{heading}, {"seeds", true}};
-  for (const SeedVerdict verdict : kAllSeedVerdicts)
-    columns.push_back({look_of(verdict).name, true});
-  const std::string caption = "Verdicts by " + heading;
-  Table table(caption, columns);
+  const std::string seeds = std::string(summary.seed_noun()) + "s";
+  const std::vector<SeedVerdict> verdicts = verdicts_shown(summary);
+  std::vector<Column> columns = {{heading}, {seeds, true}};
+  for (const SeedVerdict verdict : verdicts) columns.push_back({look_of(verdict).name, true});
+  Table table("Verdicts by " + heading, columns);
   for (const auto& [name, counts] : rows) {
     std::vector<std::string> cells = {markup(name), with_commas(total_of(counts))};
-    for (const std::uint64_t count : counts) cells.push_back(with_commas(count));
+    for (const SeedVerdict verdict : verdicts)
+      cells.push_back(with_commas(count_of(counts, verdict)));
     table.row(cells);
   }
   return std::move(table).finish();
 }
 
 std::string verdict_tables(const SuiteSummary& summary) {
-  std::string html;
-  if (!summary.stores.empty())
-    html = section("stores", "Stores", verdict_table("store", summary.stores));
-  return html + section("scenarios", "Scenarios", verdict_table("scenario", summary.scenarios));
+  return section("stores", "Stores", verdict_table(summary, "store", summary.stores)) +
+         section("scenarios", "Scenarios", verdict_table(summary, "scenario", summary.scenarios));
 }
 
 std::string matrix_cell(const MatrixCell& cell) {
@@ -169,6 +192,7 @@ std::string matrix(const SuiteSummary& summary) {
   for (const auto& [scenario, row] : summary.matrix) {
     for (const auto& [kind, cell] : row) kinds.insert(kind);
   }
+  if (summary.faults.empty()) return "";
   std::vector<Column> columns = {{"fault that struck"}};
   for (const auto& [scenario, row] : summary.matrix) columns.push_back({scenario, true});
   Table table("Seeds by scenario and fault kind (✖ failed, ? indeterminate)", columns);
@@ -176,7 +200,7 @@ std::string matrix(const SuiteSummary& summary) {
     std::vector<std::string> cells = {markup(kind)};
     for (const auto& [scenario, row] : summary.matrix) {
       const auto found = row.find(kind);
-      cells.push_back(found == row.end() ? "-" : matrix_cell(found->second));
+      cells.push_back(found == row.end() ? "" : matrix_cell(found->second));
     }
     table.row(cells);
   }
@@ -246,33 +270,42 @@ std::string excuses(const SuiteSummary& summary) {
                  "<p>" + sums + "</p>\n" + std::move(table).finish());
 }
 
+// A narrow window may break the name after each of its words.
+std::string probe_name_html(const std::string& name) {
+  std::string html;
+  for (const char c : markup(name)) {
+    html += c;
+    if (c == '.' || c == '_') html += "<wbr>";
+  }
+  return html;
+}
+
+// tested_section() names those that no seed has reached.
 std::string probes(const SuiteSummary& summary) {
   if (summary.probes.empty()) return "";
-  const auto never = summary.probes_never_reached();
+  Table table("Probes that were reached",
+              {{"branch"}, {"times", true}, {"seeds", true}, {"seeds with a fault there", true}},
+              Table::Filter::kBox);
+  std::vector<std::string> required;
+  for (const auto& [name, counts] : summary.probes) {
+    if (counts.hits == 0 && counts.required) required.push_back(name);
+    if (counts.hits == 0) continue;
+    table.row({probe_name_html(name), with_commas(counts.hits), with_commas(counts.seeds),
+               with_commas(counts.seeds_with_fault)});
+  }
   std::string html = fmt::format(
       "<p>{} of {} probes were reached. Each probe marks a rare branch of the code.</p>\n",
-      summary.probes.size() - never.size(), summary.probes.size());
-  Table table(
-      "Probes",
-      {{"branch"}, {"times", true}, {"seeds", true}, {"seeds with a fault there", true}, {""}},
-      Table::Filter::kBox);
-  const auto row = [&](const std::string& name, const ProbeCounts& counts) {
-    const bool missed = counts.hits == 0;
-    table.row({markup(name), with_commas(counts.hits), with_commas(counts.seeds),
-               with_commas(counts.seeds_with_fault),
-               !missed           ? ""
-               : counts.required ? "<b>⚠ never reached, required</b>"
-                                 : "⚠ never reached"},
-              missed ? "hit" : "");
-  };
-  for (const std::string& name : never) row(name, summary.probes.at(name));
-  for (const auto& [name, counts] : summary.probes) {
-    if (counts.hits > 0) row(name, counts);
+      summary.probes.size() - summary.probes_never_reached().size(), summary.probes.size());
+  if (!required.empty()) {
+    html += fmt::format("<p>Never reached, but required from {} seeds on: {}</p>\n",
+                        with_commas(kProbesRequiredFrom),
+                        markup(fmt::format("{}", fmt::join(required, ", "))));
   }
-  return section("probes", "Probes", html + std::move(table).finish());
+  return folded_section("probes", "Probes", html + std::move(table).finish());
 }
 
 std::string slowest(const SuiteSummary& summary) {
+  if (!has_simulated_seeds(summary)) return "";
   Table table("Seeds by processor time", {{"scenario"},
                                           {"seed"},
                                           {"verdict"},
@@ -286,7 +319,7 @@ std::string slowest(const SuiteSummary& summary) {
                fmt::format("{:.1f}", static_cast<double>(line->virtual_ms) / 1000.0),
                with_commas(line->events)});
   }
-  return section("slowest", "Slowest seeds", std::move(table).finish());
+  return folded_section("slowest", "Slowest seeds", std::move(table).finish());
 }
 
 }  // namespace
@@ -296,9 +329,11 @@ std::string suite_page(const SuiteSummary& summary, const std::string& never_ran
   for (const std::string& reason : insufficiencies(summary)) body += banner(reason);
   for (const auto& [what, count] : summary.cautions)
     body += banner("Caution: " + what + ": " + with_commas(count));
-  for (const std::string& note : summary.notes) body += banner(note);
-  body += summary.properties.html(summary.total());
-  body += tracked_section(summary) + clusters(summary) + verdict_tables(summary) + matrix(summary) +
+  for (const std::string& note : summary.notes) {
+    if (!summary.plain_notes.contains(note)) body += banner(note);
+  }
+  body += tracked_section(summary) + clusters(summary) + tested_section(summary) +
+          summary.properties.html(summary.total()) + verdict_tables(summary) + matrix(summary) +
           functions(summary) + traffic_section(summary) + faults(summary) + first_writes(summary) +
           excuses(summary) + probes(summary) + never_ran_html + slowest(summary);
   return whole_page("Plumbline: " + headline(summary), body);

@@ -6,6 +6,7 @@
 
 #include "reports/campaign/sufficiency.h"
 #include "reports/campaign/suite_formats.h"
+#include "reports/campaign/tested.h"
 #include "reports/campaign/tracking.h"
 #include "reports/terminal.h"
 #include "reports/text.h"
@@ -49,13 +50,9 @@ std::string row(const Layout& layout, std::string_view name, const VerdictCounts
   return out + "\n";
 }
 
-std::string noun_of_seed(const SuiteSummary& summary) {
-  return summary.crash_points ? "disk" : "seed";
-}
-
 std::string header(const Layout& layout, const SuiteSummary& summary) {
   std::string out = fmt::format("{:<{}} {:>9}", summary.row_heading(), layout.name_width,
-                                noun_of_seed(summary) + "s");
+                                std::string(summary.seed_noun()) + "s");
   for (const SeedVerdict verdict : layout.columns) {
     out += fmt::format(" {:>{}}", look_of(verdict).name, width_of(verdict));
   }
@@ -65,19 +62,11 @@ std::string header(const Layout& layout, const SuiteSummary& summary) {
 std::string totals(const SuiteSummary& summary) {
   const OutcomeCounts& ops = summary.operations;
   if (summary.crash_points) return {};  // a note has their share
-  if (summary.events > 0 && summary.functions.empty())
-    return fmt::format("{}, {:.1f} seeds per processor second\n", counted(summary.total(), "seed"),
-                       summary.seeds_per_cpu_second());
-  // Real runs have no events and no simulated time.
-  if (summary.events == 0 && ops.total() > 0)
-    return counted(summary.total(), "seed") + ", " + counted(ops.total(), "operation") + "\n";
-  return fmt::format(
-      "{}, {:.2f} simulated hours, {:.1f} seeds per processor second\n"
-      "{}: {} ok, {} fail, {} unknown; {}\n",
-      counted(summary.total(), "seed"), summary.virtual_hours(), summary.seeds_per_cpu_second(),
-      counted(ops.total(), "operation"), percent_text(ops.ok, ops.total()),
-      percent_text(ops.fail, ops.total()), percent_text(ops.unknown, ops.total()),
-      counted(summary.events, "event"));
+  if (summary.events == 0 || summary.functions.empty()) return summary.describe_size() + "\n";
+  return fmt::format("{}\n{}: {} ok, {} fail, {} unknown; {}\n", summary.describe_size(),
+                     counted(ops.total(), "operation"), percent_text(ops.ok, ops.total()),
+                     percent_text(ops.fail, ops.total()), percent_text(ops.unknown, ops.total()),
+                     counted(summary.events, "event"));
 }
 
 std::string first_write_lines(const SuiteSummary& summary) {
@@ -126,7 +115,7 @@ std::string cluster_lines(const SuiteSummary& summary, const Cluster& cluster, b
   std::string out =
       coloured(std::string(look_of(cluster.verdict).word), cluster.verdict, colour) +
       fmt::format("  {}  {}, first {} of {}{}{}\n", plain(cluster.shape()),
-                  counted(cluster.count, noun_of_seed(summary)), seed_text(cluster.first().seed),
+                  counted(cluster.count, summary.seed_noun()), seed_text(cluster.first().seed),
                   plain(cluster.first().scenario), status.empty() ? "" : "; ", status);
   if (!cluster.sentence.empty())
     out += "  " + plain(shortened(cluster.sentence, kTerminalSentenceMax)) + "\n";
@@ -158,6 +147,7 @@ std::string suite_table(const SuiteSummary& summary, const TableOptions& options
   }
   if (summary.rows().size() != 1) out += row(layout, "all", summary.verdicts);
   out += "\n" + totals(summary);
+  if (summary.failures() == 0) out += tested_lines(summary);
   for (const auto& [scenario, traffic] : summary.traffic)
     out += (summary.rows().size() > 1 ? plain(scenario) + ":\n" : "") + traffic.text();
   if (options.waits) out += first_write_lines(summary);

@@ -24,6 +24,7 @@ class DiagramBuilder {
     std::vector<TracedMessage> messages = traced_messages(run_);
     add_events(messages);
     add_lines();
+    add_probes();
     for (TracedMessage& message : messages) {
       message.arrow.sent = event_at(message.sent);
       message.arrow.ended = event_at(message.ended);
@@ -110,6 +111,16 @@ class DiagramBuilder {
     for (; text != trace_.texts.end(); ++text) add_text(*text);
     for (const auto& [place, call] : failed_calls())
       diagram_.events[event_at(place)].lines.push_back({"call", trace_.text_of_failure(*call)});
+  }
+
+  // An event that has only reached probes is not drawn.
+  void add_probes() {
+    for (const TraceEvent& event : trace_.events) {
+      const TracePlace place{event.time_ns, event.event, event.node};
+      if (event.probes.empty() || !std::ranges::binary_search(places_, place)) continue;
+      for (const std::string& probe : event.probes)
+        diagram_.events[event_at(place)].lines.push_back({"probe", probe});
+    }
   }
 
   void add_record(const TraceRecord& record) {

@@ -26,7 +26,7 @@ struct Diagram {
   };
 
   struct Line {
-    std::string kind;  // that of a record, "log" or "stderr"
+    std::string kind;  // that of a record, "log", "stderr" or "probe"
     std::string text;
   };
 

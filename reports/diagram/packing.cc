@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "reports/json_fields.h"
+#include "reports/run/lead_up.h"
 #include "reports/run/operation_text.h"
 #include "reports/sha256.h"
 #include "reports/text.h"
@@ -127,6 +128,13 @@ std::string pack_part(const Diagram& diagram, const RunFiles& run, TimeWindow pa
                  {"failedAt", diagram.failed_at_ns},
                  {"stalledAt", diagram.stalled_at_ns.value_or(-1)},
                  {"end", std::max(run.end_ns(), diagram.failed_at_ns)}};
+  // A story has its own faults, and the witness of a long run needs the room.
+  const bool has_witness = run.finding() != nullptr && !run.finding()->witness.empty();
+  packed["causes"] = Json::array();
+  for (const FaultPeriod* fault : leading_faults(run)) {
+    if (diagram.steps.empty() && (run.is_shrunk || !has_witness) && part.contains(fault->start_ns))
+      packed["causes"].push_back(fault->start_ns);
+  }
   pack_events(diagram, part, packed);
   return base64(deflated(dumped(packed)));
 }

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
+#include <ranges>
 #include <set>
 
 #include "checker/history/text.h"
@@ -17,13 +19,16 @@ namespace {
 using checker::Operation;
 using checker::Outcome;
 
-constexpr double kGutter = 64;
-constexpr double kWitnessLane = 58;
-constexpr double kTop = 14;
+constexpr double kNamesOfClients = 56;
+constexpr double kWidthWanted = 1150;  // fits the page in a window of 1280 pixels
+constexpr double kWitnessLane = 52;
+constexpr double kTop = 6;
 constexpr double kWitnessBar = 18;
-constexpr double kSlotMin = 74;
-constexpr double kSlotMax = 230;
-constexpr std::size_t kLabelMax = 44;
+constexpr double kRightMargin = 16;
+constexpr double kRoomOfLastTime = 60;
+// The least distance between two times, and the most letters of a label, from the best on.
+constexpr std::array kSteps = {110.0, 74.0, 50.0, 34.0, 22.0};
+constexpr std::array<std::size_t, 4> kLabelSizes = {110, 70, 44, 30};
 constexpr std::size_t kEdgesUpTo = 14;  // Operations; with more the arrows would hide the bars.
 
 bool is_open(const Operation& op) {
@@ -38,22 +43,22 @@ class Figure {
  public:
   Figure(const checker::History& history, const std::vector<std::uint64_t>& witness,
          std::optional<std::uint64_t> broken)
-      : first_(history.operations.data()), broken_(broken) {
+      : first_(history.operations.data()), broken_(broken), contrast_(history, witness) {
     for (const std::uint64_t index : witness) {
       if (ops_.size() < kWitnessFigureMax) ops_.push_back(&history.operations[index]);
     }
     place_times();
     place_lanes();
-    choose_slot();
+    fit_to_page();
   }
 
   std::string draw() {
     Svg svg(width(), height(),
             fmt::format("The witness: {}, one lane per client", counted(ops_.size(), "operation")));
     lanes(svg);
+    axis(svg);
     if (ops_.size() <= kEdgesUpTo) edges(svg);
     for (const Operation* op : ops_) bar(svg, *op);
-    axis(svg);
     return std::move(svg).finish();
   }
 
@@ -73,13 +78,36 @@ class Figure {
     for (auto& [process, lane] : lanes_) lane = next++;
   }
 
-  // Wide enough for each label above its own bar.
-  void choose_slot() {
-    for (const Operation* op : ops_) {
-      const double span = std::max(1.0, static_cast<double>(end_slot(*op) - slot(op->invoked_at)));
-      slot_ = std::max(slot_, (text_width(label(*op)) + 8) / span);
+  // The most generous layout that fits; otherwise the narrowest.
+  void fit_to_page() {
+    for (const std::size_t letters : kLabelSizes) {
+      label_max_ = letters;
+      for (const double step : kSteps) {
+        place_slots(step);
+        if (width() <= kWidthWanted) return;
+      }
     }
-    slot_ = std::min(slot_, kSlotMax);
+  }
+
+  // A label begins above its bar. It may be longer than that, but ends before the next label of its
+  // lane, and within the figure.
+  void place_slots(double step) {
+    xs_.assign(slots_.size() + 1, 0);
+    std::map<std::int64_t, double> label_ends;  // by client
+    for (const auto& [time, slot] : slots_) {
+      double& x = xs_[slot] = slot == 0 ? kNamesOfClients + 8 : xs_[slot - 1] + step;
+      auto called = ops_ | std::views::filter(
+                               [at = time](const Operation* op) { return op->invoked_at == at; });
+      for (const Operation* op : called) x = std::max(x, label_ends[op->process]);
+      for (const Operation* op : called) label_ends[op->process] = x + label_width(*op) + 12;
+    }
+    xs_.back() = xs_[slots_.size() - 1] + kRoomOfLastTime;
+    for (const auto& [process, end] : label_ends) xs_.back() = std::max(xs_.back(), end);
+  }
+
+  // Labels are larger than other texts, and that of the broken operation is bold.
+  double label_width(const Operation& op) const {
+    return text_width(label(op)) * (is_broken(op) ? 1.25 : 1.12);
   }
 
   std::uint64_t index_of(const Operation& op) const {
@@ -88,24 +116,25 @@ class Figure {
   bool is_broken(const Operation& op) const { return broken_ == index_of(op); }
   std::string label(const Operation& op) const {
     return fmt::format("{}#{} {}", is_broken(op) ? "✖ " : "", index_of(op),
-                       shortened(short_text(op), kLabelMax));
+                       shortened(short_text(op, contrast_), label_max_));
   }
   std::size_t slot(std::int64_t time) const { return slots_.at(time); }
   std::size_t end_slot(const Operation& op) const {
     return is_open(op) ? slots_.size() : slot(op.returned_at);
   }
-  double x_of(std::size_t slot) const { return kGutter + 8 + static_cast<double>(slot) * slot_; }
+  double x_of(std::size_t slot) const { return xs_[slot]; }
   double y_of(const Operation& op) const {
     return kTop + static_cast<double>(lanes_.at(op.process)) * kWitnessLane + 22;
   }
-  double width() const { return x_of(slots_.size()) + 16; }
+  double width() const { return xs_.back() + kRightMargin; }
   double height() const { return kTop + static_cast<double>(lanes_.size()) * kWitnessLane + 26; }
 
   void lanes(Svg& svg) const {
     for (const auto& [process, lane] : lanes_) {
       const double y = kTop + static_cast<double>(lane) * kWitnessLane;
       svg.text(4, y + 22 + kWitnessBar - 5, client_name(process));
-      svg.line(kGutter, y + 22 + kWitnessBar + 6, width(), y + 22 + kWitnessBar + 6, "rule");
+      svg.line(kNamesOfClients, y + 22 + kWitnessBar + 6, width(), y + 22 + kWitnessBar + 6,
+               "rule");
     }
   }
 
@@ -157,6 +186,7 @@ class Figure {
         return op->invoked_at == at || op->returned_at == at;
       });
       const std::string label = text(time, **owner);
+      if (x + text_width(label) > width()) continue;
       svg.text(x, height() - 5, label, "small");
       free_from = x + text_width(label) + 4;
     }
@@ -164,10 +194,12 @@ class Figure {
 
   const Operation* first_;  // Of the history, for the numbers of operations.
   std::optional<std::uint64_t> broken_;
+  checker::Contrast contrast_;
   std::vector<const Operation*> ops_;
   std::map<std::int64_t, std::size_t> slots_;
   std::map<std::int64_t, std::size_t> lanes_;
-  double slot_ = kSlotMin;
+  std::vector<double> xs_;  // of each slot, and of the end
+  std::size_t label_max_ = 0;
 };
 
 }  // namespace

@@ -6,20 +6,21 @@
 #include <cctype>
 #include <vector>
 
+#include "checker/history/utf8.h"
 #include "reports/figures/svg.h"
 #include "reports/json_fields.h"
 #include "reports/page.h"
+#include "reports/run_links.h"
 #include "reports/text.h"
 
 namespace plumbline::reports {
 namespace {
 
-constexpr double kNamesWidth = 230;
 constexpr double kLanesTop = 26;
 constexpr double kLaneHeight = 26;
 constexpr double kBox = 16;
 constexpr double kStep = 19;
-constexpr std::size_t kLaneNameMax = 34;
+constexpr std::size_t kLaneNameMax = 44;
 constexpr const char* kAcksLane = "acknowledgements";
 
 // One letter for each kind.
@@ -27,6 +28,22 @@ std::string letter_of(const std::string& kind) {
   if (kind == "removal") return "X";
   if (kind == "chmod") return "A";
   return kind.empty() ? "?" : std::string(1, static_cast<char>(std::toupper(kind[0] & 0xff)));
+}
+
+// A long path keeps its end. A number tells apart the names that this makes equal.
+std::vector<std::string> lane_names(const std::vector<std::string>& paths) {
+  std::vector<std::string> names;
+  for (const std::string& path : paths) {
+    std::string name = plain(path);
+    if (name.size() > kLaneNameMax) {
+      std::size_t cut = name.size() - kLaneNameMax;
+      while (!checker::begins_character(name[cut])) ++cut;
+      name = "…" + name.substr(cut);
+    }
+    if (std::ranges::contains(names, name)) name += fmt::format(" ({})", names.size() + 1);
+    names.push_back(std::move(name));
+  }
+  return names;
 }
 
 class CallFigure {
@@ -38,21 +55,25 @@ class CallFigure {
       }
     }
     lanes_.emplace_back(kAcksLane);
+    names_ = lane_names(lanes_);
+    // Paths have many wide letters, and the font is not known.
+    for (const std::string& name : names_)
+      names_width_ = std::max(names_width_, 1.2 * text_width(name) + 12);
   }
 
   std::string draw() const {
     const double bottom = kLanesTop + kLaneHeight * static_cast<double>(lanes_.size());
     const double width =
-        kNamesWidth + kStep * static_cast<double>(calls_.size() + count_gaps()) + 60;
+        names_width_ + kStep * static_cast<double>(calls_.size() + count_gaps()) + 60;
     Svg svg(width, bottom + 22, "The calls of each file, in their order");
-    for (const std::string& lane : lanes_) {
-      svg.line(kNamesWidth, y_of(lane), width - 40, y_of(lane), "rule");
-      svg.text(kNamesWidth - 8, y_of(lane) + 4, shortened(lane, kLaneNameMax), "",
-               Svg::Anchor::kEnd);
+    for (std::size_t i = 0; i < lanes_.size(); ++i) {
+      const double y = y_of(lanes_[i]);
+      svg.line(names_width_, y, width - 40, y, "rule");
+      svg.text(names_width_ - 8, y + 4, names_[i], "", Svg::Anchor::kEnd);
     }
     const std::uint64_t point = count_in(crash_, "after_call");
-    double x = kNamesWidth + kStep / 2 + 2;
-    double crash_x = kNamesWidth;
+    double x = names_width_ + kStep / 2 + 2;
+    double crash_x = names_width_;
     std::uint64_t before = 0;
     for (const Json& call : calls_) {
       const std::uint64_t number = count_in(call, "number");
@@ -69,7 +90,9 @@ class CallFigure {
     svg.text(crash_x, kLanesTop - 10,
              member(crash_, "lost_power") == true ? "loss of power" : "end", "broken-label",
              kMiddle);
-    return "<div class=\"scroll\">" + std::move(svg).finish() + "</div>\n";
+    return "<div class=\"scroll\" tabindex=\"0\" role=\"region\" aria-label=\"Figure of the "
+           "calls\">" +
+           std::move(svg).finish() + "</div>\n";
   }
 
  private:
@@ -118,6 +141,8 @@ class CallFigure {
   const Json& crash_;
   const Json& calls_;
   std::vector<std::string> lanes_;
+  std::vector<std::string> names_;  // of the lanes
+  double names_width_ = 0;
 };
 
 std::string call_table(const Json& crash) {
@@ -151,8 +176,8 @@ std::string crash_section(const RunFiles& run) {
   return section(
       "calls", "The calls of each file",
       CallFigure(crash).draw() + legend + "<p>This command leaves the disk in a new folder:</p>\n" +
-          command_box(run.replay + " --disk disk") + "<details><summary>As a table</summary>\n" +
-          call_table(crash) + "</details>\n");
+          run_command_box(run.replay + " --disk disk") +
+          "<details><summary>As a table</summary>\n" + call_table(crash) + "</details>\n");
 }
 
 }  // namespace plumbline::reports

@@ -44,7 +44,7 @@ std::string log_section(const RunFiles& run, const RowBudget& budget) {
     places.push_back({distance == 0 || line.process == kWhoOfFault ? 0 : 1, distance});
   }
   const auto cells = [&](std::size_t i) {
-    return std::vector{seconds_number(lines[i].time_ns, 3), markup(shortened(lines[i].process, 20)),
+    return std::vector{seconds_number(lines[i].time_ns, 3), markup(shortened(lines[i].process, 80)),
                        markup(shortened(lines[i].text, 500))};
   };
   const RowChoice choice =

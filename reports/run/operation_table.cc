@@ -6,6 +6,7 @@
 #include <array>
 
 #include "checker/history/text.h"
+#include "reports/figures/figure.h"
 #include "reports/figures/witness_figure.h"
 #include "reports/run/operation_text.h"
 #include "reports/text.h"
@@ -83,10 +84,8 @@ std::string finding_table(const checker::History& history, const checker::Report
 std::string witness_drawn(const checker::History& history,
                           const std::vector<std::uint64_t>& witness,
                           std::optional<std::uint64_t> broken) {
-  std::string html =
-      "<h3>In the order of calls and returns (not to scale)</h3>\n<div class=\"scroll\" "
-      "tabindex=\"0\" role=\"region\" aria-label=\"Figure of the witness\">\n" +
-      witness_figure(history, witness, broken) + "</div>\n";
+  std::string html = figure_html("Figure of the witness", witness_figure(history, witness, broken),
+                                 "In the order of calls and returns, not to scale.");
   if (witness.size() <= kWitnessFigureMax) return html;
   return html + fmt::format("<p class=\"dim\">The first {} of {} are drawn.</p>\n",
                             kWitnessFigureMax, counted(witness.size(), "operation"));

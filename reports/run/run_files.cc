@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <fstream>
 
 #include "checker/guarantees/final_reads.h"
 #include "checker/history/reader.h"
 #include "checker/verdict/verdict_json.h"
+#include "reports/campaign/campaign_records.h"
 #include "reports/campaign/merge.h"
 #include "reports/json_fields.h"
 #include "reports/run/log_section.h"
@@ -18,6 +20,7 @@ namespace {
 
 constexpr std::int64_t kMillisecond = 1'000'000;
 constexpr std::int64_t kLastSecond = 1'000 * kMillisecond;
+constexpr int kNestedRunsMax = 4;
 
 std::string node_list(const Json& fault) {
   const Json& nodes = member(fault, "nodes");
@@ -58,6 +61,7 @@ void take_run(const Json& json, RunFiles& run) {
   const auto seed = seed_in(json, "seed");
   run.seed = seed ? seed_text(*seed) : text_in(json, "seed");
   run.build = text_in(json, "build");
+  run.is_shrunk = json.contains("whole");
   run.plant = text_in(json, "plant");
   run.trace_hash = text_in(json, "trace_hash");
   run.replay = text_in(json, "replay");
@@ -194,6 +198,41 @@ std::string replay_after_move(const std::string& replay, const std::string& dire
   return is_its_own ? replay_in(directory.substr(0, runs), replay) : replay;
 }
 
+bool can_open(const std::string& path) { return std::ifstream(path).is_open(); }
+
+// `own` is the text of the run's run.json.
+void read_campaign(const std::string& out, const std::string& own, RunFiles& run) {
+  const std::vector<CampaignRecord> records =
+      parse_campaigns(file_content(out + "campaigns.jsonl").value_or(""));
+  for (const CampaignRecord& record : records) {
+    if (record.build == run.build) run.commit = record.commit;
+  }
+  // Other folders have forked and shrunk runs, and further failures of the seed.
+  const auto seed = seed_in({{"seed", run.seed}}, "seed");
+  if (!seed || file_content(out + "runs/" + run.scenario + "-" + run.seed + "/run.json") != own)
+    return;
+  run.replay_by_seed =
+      replay_by_seed({.scenario = run.scenario, .seed = *seed, .build = run.build}, records);
+}
+
+// What `shrink` and `why` make of a run lies in folders of its directory, which lies in OUT/runs.
+void find_related(const std::string& directory, const std::string& own, RunFiles& run) {
+  const std::string here = directory + "/";
+  for (const char* const inner : {"shrunk/report.html", "shrunk-why/report.html"}) {
+    if (can_open(here + inner)) run.related.shrunk = inner;
+  }
+  std::string up;
+  for (int depth = 0; depth < kNestedRunsMax && can_open(here + up + "../verdict.json"); ++depth)
+    up += "../";
+  if (!up.empty()) run.related.original = up + "report.html";
+  // The file of a real run does not say that it is shrunk.
+  if (!up.empty() && file_content(here + "../shrunk/run.json") == own) run.is_shrunk = true;
+  const std::string out = up + "../../";
+  if (!can_open(here + out + "results.jsonl")) return;
+  run.related.campaign = out + "suite.html";
+  read_campaign(here + out, own, run);
+}
+
 }  // namespace
 
 const checker::Report* RunFiles::finding() const {
@@ -258,6 +297,7 @@ checker::Result<RunFiles> load_run_files(const std::string& directory) {
   run.crash_json = file_content(directory + "/crash.json").value_or("");
   run.logs = read_log_lines(directory + "/nodes/lines.tsv");
   if (run.is_real()) read_real_setup(directory, run);
+  find_related(directory, *content, run);
   drop_strange_witnesses(run);
   end_open_faults(run);
   return run;

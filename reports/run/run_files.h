@@ -42,6 +42,13 @@ struct Stall {
   std::string text;
 };
 
+// The pages around that of a run, by their paths from it. Each is empty if there is none.
+struct RelatedPages {
+  std::string campaign;
+  std::string original;  // the run that this one was made from
+  std::string shrunk;
+};
+
 // Everything that a run directory tells of one run. What could not be read is empty and noted.
 struct RunFiles {
   std::string scenario;
@@ -77,6 +84,10 @@ struct RunFiles {
   std::string crash_json = {};     // Only a run of `plumbline crash` has that file.
   bool is_of_command = false;      // It has run a plain command, without clients.
   std::optional<Race> race = {};
+  bool is_shrunk = false;
+  RelatedPages related = {};
+  std::string commit = {};          // of its campaign
+  std::string replay_by_seed = {};  // see campaign_records.h
 
   // Whether processes ran, and not the simulator. Such a run has no trace.
   bool is_real() const { return trace_hash == "0000000000000000" && trace.records.empty(); }

@@ -1,6 +1,7 @@
 #include "reports/run/run_page.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>
@@ -10,6 +11,7 @@
 #include "checker/guarantees/ending.h"
 #include "checker/history/text.h"
 #include "checker/verdict/loss.h"
+#include "reports/campaign/tracked_failure.h"
 #include "reports/diagram/facts.h"
 #include "reports/diagram/page_files.h"
 #include "reports/diagram/section.h"
@@ -20,11 +22,13 @@
 #include "reports/page.h"
 #include "reports/row_budget.h"
 #include "reports/run/crash_section.h"
+#include "reports/run/lead_up.h"
 #include "reports/run/log_section.h"
 #include "reports/run/operation_table.h"
 #include "reports/run/proof.h"
 #include "reports/run/stacks.h"
 #include "reports/run/standstill.h"
+#include "reports/run_links.h"
 #include "reports/text.h"
 
 namespace plumbline::reports {
@@ -33,7 +37,7 @@ namespace {
 using checker::Operation;
 
 constexpr std::size_t kHeadingCharactersMax = 64;
-constexpr std::size_t kLeadCharactersMax = 420;
+constexpr std::size_t kLeadCharactersMax = 600;
 
 std::string sentence_of(const RunFiles& run) {
   if (!run.sentence.empty()) return run.sentence;
@@ -53,9 +57,12 @@ std::string beginning_of(const std::string& text, std::size_t characters_max) {
                                     : line.substr(0, blank) + " …";
 }
 
-// A long sentence is folded after its beginning.
-std::string lead_of(const std::string& sentence) {
-  if (sentence.size() <= kLeadCharactersMax) return "<p>" + markup(sentence) + "</p>\n";
+// A long sentence is folded after its beginning. That of a crash point ends with the missing sync,
+// and only its paths make it long.
+std::string lead_of(const RunFiles& run) {
+  const std::string sentence = sentence_of(run);
+  if (sentence.size() <= kLeadCharactersMax || !run.crash_json.empty())
+    return "<p>" + markup(sentence) + "</p>\n";
   return "<details><summary>" + markup(beginning_of(sentence, kLeadCharactersMax / 2)) +
          "</summary><p>" + markup(sentence) + "</p></details>\n";
 }
@@ -63,6 +70,7 @@ std::string lead_of(const std::string& sentence) {
 std::string heading_of(const RunFiles& run) {
   const checker::Report* finding = run.finding();
   std::string heading = run.property;
+  if (run.verdict == SeedVerdict::kPass) return "no check has failed";
   if (run.sentence.starts_with(checker::kLossHeadline)) return std::string(checker::kLossHeadline);
   if (!run.stalls.empty()) {
     const std::string& stuck = run.stalls.front().text;
@@ -81,28 +89,62 @@ std::string heading_of(const RunFiles& run) {
 // Of `plumbline crash --run`, whose simulation has only the check.
 bool is_only_a_check(const RunFiles& run) { return !run.crash_json.empty() && run.is_of_command; }
 
+std::string valid_properties(const RunFiles& run) {
+  std::set<std::string> names;
+  for (const checker::Report& report : run.reports) {
+    if (report.verdict == checker::Verdict::kValid) names.insert(report.property);
+  }
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
 std::string facts_of_time(const RunFiles& run) {
-  const TimeWindow window = run.violation_window();
-  std::string html =
-      fact("window", seconds_text(window.from_ns) + " .. " + seconds_text(window.to_ns));
-  if (run.at_ns) html += fact("found at", seconds_text(*run.at_ns));
-  if (run.at_event.value_or(0) != 0) html += fact("at event", with_commas(*run.at_event));
+  std::string html;
+  if (run.verdict != SeedVerdict::kPass) {
+    const TimeWindow window = run.violation_window();
+    html += fact("window", seconds_text(window.from_ns) + " .. " + seconds_text(window.to_ns));
+    if (run.at_ns) html += fact("found at", seconds_text(*run.at_ns));
+    if (run.at_event.value_or(0) != 0) html += fact("at event", with_commas(*run.at_event));
+  }
   html += fact(run.is_real() ? "duration" : "simulated time", seconds_text(run.end_ns()));
-  if (!run.is_of_command) html += fact("operations", operation_counts(run.history));
+  if (!run.history.operations.empty()) html += fact("operations", operation_counts(run.history));
   return html + fact("faults", with_commas(run.faults.size()));
+}
+
+std::string navigation(const RunFiles& run) {
+  const RelatedPages& related = run.related;
+  std::vector<std::string> places;
+  if (!related.campaign.empty()) places.push_back(page_link(related.campaign, "Campaign"));
+  if (!related.original.empty()) places.push_back(page_link(related.original, "Original run"));
+  if (places.empty() && related.shrunk.empty() && !run.is_shrunk) return "";
+  places.emplace_back(run.is_shrunk ? "<b>Shrunk run</b>" : "<b>This run</b>");
+  if (!related.shrunk.empty()) places.push_back(page_link(related.shrunk, "Shrunk run"));
+  return fmt::format("<nav aria-label=\"Related pages\">{}</nav>\n", fmt::join(places, " › "));
 }
 
 std::string strip(const RunFiles& run) {
   std::string html =
-      fmt::format("<div class=\"strip {}\">\n<h1>{} {}</h1>\n{}<dl class=\"facts\">\n",
+      fmt::format("<div class=\"strip {}\">\n<h1>{} {}</h1>\n{}{}<dl class=\"facts\">\n",
                   look_of(run.verdict).name, verdict_badge(run.verdict), markup(heading_of(run)),
-                  sentence_of(run) == heading_of(run) ? "" : lead_of(sentence_of(run)));
-  html += fact("scenario", run.scenario) + fact("seed", run.seed) + fact("plant", run.plant);
+                  sentence_of(run) == heading_of(run) ? "" : lead_of(run), lead_up_html(run));
+  html += fact("scenario", run.scenario) + fact(run.crash_json.empty() ? "seed" : "disk", run.seed);
+  html += fact("plant", run.plant);
   for (const auto& [name, value] : run.setup) html += fact(name, value);
   html += fact("anomalies", checker::count_anomalies(run.reports));
+  if (run.verdict == SeedVerdict::kPass) html += fact("checks", valid_properties(run));
   if (!is_only_a_check(run)) html += facts_of_time(run);
-  html += fact("identity", run.identity);
-  return html + "</dl>\n</div>\n" + command_box(run.replay);
+  html += fact("identity", run.identity) + fact("commit", Occasion{run.commit, ""}.text());
+  return navigation(run) + html + "</dl>\n</div>\n" + run_command_box(run.replay);
+}
+
+// Empty if no operations show the failure.
+std::string decisive_operations(const RunFiles& run) {
+  const checker::Report* finding = run.finding();
+  if (run.verdict == SeedVerdict::kPass || finding == nullptr || finding->witness.empty())
+    return "";
+  std::string figure = cycle_figure(run.history, *finding);
+  if (figure.empty())
+    figure = witness_drawn(run.history, finding->witness, broken_in_all(*finding));
+  return section("witness", "The decisive operations", figure);
 }
 
 // ---- what went wrong ----
@@ -111,9 +153,10 @@ std::string other_findings(const RunFiles& run) {
   std::string items;
   for (const checker::Report& report : run.reports) {
     if (report.verdict == checker::Verdict::kValid || &report == run.finding()) continue;
-    items += fmt::format("<li><b>{}</b> {} {}: {}\n", checker::name_of(report.verdict),
-                         cell(report.property), cell(report.key),
-                         markup(shortened(report.sentence, 1000)));
+    items +=
+        fmt::format("<li><b>{}</b> {}{}: {}\n", checker::name_of(report.verdict),
+                    cell(report.property), report.key.empty() ? "" : " of key " + cell(report.key),
+                    markup(shortened(report.sentence, 1000)));
   }
   return items.empty() ? "" : "<h3>Other findings</h3>\n<ul>\n" + items + "</ul>\n";
 }
@@ -141,11 +184,7 @@ std::string what_went_wrong(const RunFiles& run, const Diagram& diagram) {
     html += "<p>" + markup(finding->sentence) + "</p>\n";
   }
   if (finding != nullptr && !finding->witness.empty()) {
-    const std::string cycle = cycle_figure(run.history, *finding);
-    html += finding_table(run.history, *finding) +
-            (cycle.empty() ? witness_drawn(run.history, finding->witness, broken_in_all(*finding))
-                           : cycle) +
-            argument_and_orders(run.history, *finding);
+    html += finding_table(run.history, *finding) + argument_and_orders(run.history, *finding);
   } else if (run.death) {
     html += death_html(*run.death, !run.stacks.empty());
   } else if (run.nodes.empty()) {
@@ -270,11 +309,11 @@ std::string again(const RunFiles& run) {
           ? "<p>A real run cannot be replayed, but its history can be checked again.</p>\n"
           : "<p>The file run.json determines the run completely. The same build replays it "
             "with the same trace hash.</p>\n";
-  html += command_box(run.replay);
+  html += run_command_box(run.replay) + seed_command_box(run.replay_by_seed);
   // A check that is not built in has neither a proof nor a topic, and needs its own program.
   const checker::Report* finding = run.finding();
   if (!run.check.empty() && finding != nullptr && (finding->is_proof || !finding->topic.empty()))
-    html += "<p>This command judges the recorded history again:</p>\n" + command_box(run.check);
+    html += "<p>This command judges the recorded history again:</p>\n" + run_command_box(run.check);
   html += "<dl class=\"facts\">\n" + fact("trace hash", run.is_real() ? "" : run.trace_hash) +
           fact("build", run.build) + "</dl>\n";
   if (!run.overrides.empty()) {
@@ -305,7 +344,8 @@ std::string run_page(const RunFiles& run, const PageOptions& options) {
   std::string body = strip(run);
   for (const std::string& note : run.notes) body += banner(note);
   if (run.race) body += race_section(*run.race);
-  body += svg_patterns() + stack_section(run) + standstill_section(run) + crash_section(run);
+  body += svg_patterns() + crash_section(run) + standstill_section(run) + decisive_operations(run) +
+          stack_section(run);
   const std::string title =
       fmt::format("{} {} {} {}", look_of(run.verdict).word, run.property, run.scenario, run.seed);
   if (is_only_a_check(run)) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "reports/page.h"
@@ -27,7 +28,28 @@ std::string as_stack(const std::string& loss, const std::string& remark) {
   return plain(loss) + frames + "\n";
 }
 
+// "  dash+0x61e1"
+bool is_nameless_frame(std::string_view line) {
+  const std::size_t start = line.find_first_not_of(' ');
+  return start != 0 && line.contains("+0x") && !line.substr(start).contains(' ');
+}
+
 }  // namespace
+
+std::string stacks_box(std::string_view stacks) {
+  std::string text;
+  bool follows_nameless = false;
+  for (const std::string_view line : lines_of(stacks)) {
+    if (std::exchange(follows_nameless, is_nameless_frame(line)) && follows_nameless) {
+      text.pop_back();
+      text.append(" < ").append(line.substr(line.find_first_not_of(' ')));
+    } else {
+      text += line;
+    }
+    text += '\n';
+  }
+  return preformatted_box(text);
+}
 
 bool is_loss(const Trace& trace, const TraceRecord& record) {
   const std::string name = trace.name_of(record);
@@ -57,7 +79,7 @@ std::string lost_writes_text(const Trace& trace) {
 std::string stack_section(const RunFiles& run) {
   if (run.stacks.empty()) return "";
   return section("stacks", "Stacks, innermost call first",
-                 preformatted_box(run.stacks.substr(0, kStackBytesMax)));
+                 stacks_box(run.stacks.substr(0, kStackBytesMax)));
 }
 
 }  // namespace plumbline::reports

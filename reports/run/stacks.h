@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "reports/run/run_files.h"
 #include "reports/run/trace_reader.h"
@@ -16,5 +17,8 @@ std::string lost_writes_text(const Trace& trace);
 
 // Empty if the run has no stacks.
 std::string stack_section(const RunFiles& run);
+
+// For a page. Successive frames without a name share one line.
+std::string stacks_box(std::string_view stacks);
 
 }  // namespace plumbline::reports

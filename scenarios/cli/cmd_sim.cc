@@ -232,6 +232,16 @@ void add_scenario(const scenarios::Scenario& scenario, const std::string& path,
   if (scenario.subject().is_foreign) record.programs[scenario.name] = scenarios::to_json(scenario);
 }
 
+void add_faults(const Program& program, const scenarios::Scenario& scenario,
+                reports::CampaignRecord& record) {
+  if (scenario.has_crash_points()) {
+    record.fails_calls = scenario.on_hosts().crash->fails_calls;
+    return;
+  }
+  for (const scenarios::FaultKind kind : simulated_kinds(program.systems, scenario))
+    record.faults.insert(name_of(kind));
+}
+
 reports::CampaignRecord campaign_record(const Program& program, const SimArguments& arguments,
                                         const std::vector<std::string>& paths,
                                         const CampaignOptions& options) {
@@ -247,6 +257,7 @@ reports::CampaignRecord campaign_record(const Program& program, const SimArgumen
       scenarios::suite_hash(options.suite, hash_name(arguments.search + options.plant));
   for (std::size_t i = 0; i < options.suite.size(); ++i) {
     add_scenario(options.suite[i], i < files.size() ? files[i] : "", arguments.out, record);
+    add_faults(program, options.suite[i], record);
   }
   for (const scenarios::SeedJob& job : options.regressions) {
     const scenarios::Scenario& scenario = job.request.scenario;

@@ -44,6 +44,22 @@ Status check_aims(const Scenario& scenario, bool knows_leader) {
   return refuse_faults(scenario, "without a known leader", aimed, "remove their at_leader");
 }
 
+// What a cluster can do may depend on its options, so both ends of their ranges are tried.
+std::vector<std::set<FaultKind>> kinds_of_extremes(const scenarios::Systems& systems,
+                                                   const Scenario& scenario) {
+  std::vector<std::set<FaultKind>> kinds;
+  for (const auto end : {&scenarios::Range::low, &scenarios::Range::high}) {
+    Scenario extreme = scenario;
+    extreme.cluster.nodes = scenario.cluster.nodes.high;
+    extreme.cluster.spares = scenario.cluster.spares.high;
+    for (auto& [name, range] : extreme.options) range = range.*end;
+    scenarios::RunRequest request = scenarios::draw_request(systems, extreme, 1);
+    request.trace = {};
+    kinds.push_back(scenarios::possible_kinds(request));
+  }
+  return kinds;
+}
+
 bool is_possible_with(const RealSetup& setup, const scenarios::System& system, FaultKind kind) {
   const auto by_script = setup.server_file ? setup.server_file->can_make(kind) : std::nullopt;
   if (by_script) return *by_script;
@@ -97,16 +113,14 @@ std::vector<reports::NamedFault> demanded_faults(const Scenario& scenario) {
   return faults;
 }
 
+std::set<FaultKind> simulated_kinds(const scenarios::Systems& systems, const Scenario& scenario) {
+  std::set<FaultKind> kinds;
+  for (std::set<FaultKind>& possible : kinds_of_extremes(systems, scenario)) kinds.merge(possible);
+  return kinds;
+}
+
 Status check_simulated_faults(const scenarios::Systems& systems, const Scenario& scenario) {
-  // What a cluster can do may depend on its options, so both ends of their ranges are tried.
-  for (const auto end : {&scenarios::Range::low, &scenarios::Range::high}) {
-    Scenario extreme = scenario;
-    extreme.cluster.nodes = scenario.cluster.nodes.high;
-    extreme.cluster.spares = scenario.cluster.spares.high;
-    for (auto& [name, range] : extreme.options) range = range.*end;
-    scenarios::RunRequest request = scenarios::draw_request(systems, extreme, 1);
-    request.trace = {};
-    const std::set<FaultKind> possible = scenarios::possible_kinds(request);
+  for (const std::set<FaultKind>& possible : kinds_of_extremes(systems, scenario)) {
     std::set<FaultKind> kinds = named_kinds(scenario);
     for (const FaultKind kind : possible) kinds.erase(kind);
     if (kinds.contains(FaultKind::kPreempt)) {

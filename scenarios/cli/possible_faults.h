@@ -19,6 +19,10 @@ std::set<scenarios::FaultKind> named_kinds(const scenarios::Scenario& scenario);
 // Of a scenario that --faults has made: those that must strike in its campaign.
 std::vector<reports::NamedFault> demanded_faults(const scenarios::Scenario& scenario);
 
+// The kinds that the simulator can make in some cluster of the scenario.
+std::set<scenarios::FaultKind> simulated_kinds(const scenarios::Systems& systems,
+                                               const scenarios::Scenario& scenario);
+
 Status check_simulated_faults(const scenarios::Systems& systems,
                               const scenarios::Scenario& scenario);
 

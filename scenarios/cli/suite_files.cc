@@ -206,10 +206,14 @@ Status replace_file(const fs::path& path, const std::string& text) {
 }
 
 std::string write_run_page(const std::string& directory) {
-  const auto page = reports::run_page(directory);
-  if (!page) return "";
+  const auto run = reports::load_run_files(directory);
+  if (!run) return "";
   const fs::path path = fs::path(directory) / "report.html";
-  std::ofstream(path, std::ios::binary | std::ios::trunc) << page.value();
+  const bool is_new = !fs::exists(path);
+  std::ofstream(path, std::ios::binary | std::ios::trunc) << reports::run_page(run.value());
+  // The two pages link to each other.
+  const fs::path original = run.value().related.original;
+  if (is_new && !original.empty()) write_run_page(directory / original.parent_path());
   return path.string();
 }
 

@@ -260,6 +260,7 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
       summary.gaps.push_back({reports::Gap::Kind::kMissingShard, text});
   }
   reports::add_stores(campaigns, summary);
+  reports::add_known_names(campaigns, summary);
   reports::add_crash_points(campaigns, summary);
   if (!campaigns.empty()) summary.occasion = {campaigns.back().commit, campaigns.back().date};
   summary.time = reports::start_of(campaigns);

@@ -94,7 +94,7 @@ TEST(RunPage, DrawsTheWitnessWithAnUnknownOperationOpenToTheRight) {
   auto run = load_run_files(directory.path());
   ASSERT_TRUE(run.ok());
   run.value().reports[0].witness = {0, 1, 2};
-  const std::string wrong = section_of(run_page(run.value()), "wrong");
+  const std::string wrong = section_of(run_page(run.value()), "witness");
   EXPECT_EQ(occurrences(wrong, "class=\"unknown\""), 1U);
   EXPECT_EQ(occurrences(wrong, "class=\"open\""), 1U);
   EXPECT_EQ(occurrences(wrong, "class=\"ok\""), 2U);
@@ -113,7 +113,7 @@ TEST(RunPage, ShowsTheProofThatAReportCarries) {
   EXPECT_THAT(wrong, HasSubstr("<li>Then T1 &lt; T2: a contradiction."));
   EXPECT_THAT(wrong, HasSubstr("The only order that agrees with real time"));
   EXPECT_THAT(wrong, HasSubstr("<td>expected 7, got 5"));
-  EXPECT_EQ(occurrences(wrong, "class=\"ok broken\""), 1U);
+  EXPECT_EQ(occurrences(section_of(run_page(run.value()), "witness"), "class=\"ok broken\""), 1U);
 }
 
 TEST(RunPage, LeavesOutOrdersOfOperationsThatTheHistoryDoesNotHave) {

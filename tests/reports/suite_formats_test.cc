@@ -166,7 +166,8 @@ TEST(SuitePage, TellsVerdictsFailuresMatrixAndProbes) {
   EXPECT_THAT(page, HasSubstr("<pre><code>plumbline replay --seed 7</code></pre>"));
   EXPECT_THAT(page, HasSubstr("<a href=\"runs/default-0x1/report.html\">0x7</a>"));
   EXPECT_THAT(page, HasSubstr("2,500 <b>✖ 2</b> ? 1")) << "partition in the matrix";
-  EXPECT_THAT(page, HasSubstr("<td>raft.unseen<td class=\"n\">0<td class=\"n\">0"));
+  EXPECT_THAT(page, HasSubstr("<td>raft.<wbr>seen<td class=\"n\">7,503<td class=\"n\">2,501"));
+  EXPECT_THAT(page, HasSubstr("<summary>1 of 2 probes</summary><span>raft.unseen<"));
   EXPECT_THAT(page, HasSubstr("never succeeded"));
   EXPECT_LT(page.size(), 60'000U);
 }

@@ -17,7 +17,7 @@ const OVERVIEW_HEIGHT = 44;
  * @type {(view: View, period: Period) => [number, number]}
  */
 function extentOf(view, { from, to }) {
-  const left = Math.max(GUTTER, view.x(from));
+  const left = Math.max(view.gutter, view.x(from));
   return [left, Math.max(2, Math.min(view.width + 2, view.x(to)) - left)];
 }
 
@@ -51,7 +51,7 @@ function labelBar(sketch, style, text, [left, width], y) {
 /** @type {(sketch: Sketch, view: View) => void} */
 function drawAxis(sketch, view) {
   let previous = -1;
-  for (let x = GUTTER + 20; x < view.width - 60; x += TICK_SPACING) {
+  for (let x = view.gutter + 20; x < view.width - 60; x += TICK_SPACING) {
     const time = roundestTime({ from: view.timeAt(x), to: view.timeAt(x + TICK_SPACING / 3) });
     if (time === previous) continue;
     previous = time;
@@ -77,7 +77,11 @@ function drawFaults(sketch, view) {
 /** @type {(sketch: Sketch, view: View, lane: Lane) => void} */
 function drawLane(sketch, view, lane) {
   const y = view.y(lane);
-  sketch.text(`name ${lane.role}`, [GUTTER / 2 - 2, y], cutToWidth(lane.name, GUTTER - 4));
+  const letters = Math.floor((view.gutter - 8) / (lane.role === "node" ? NAME_LETTER_WIDTH : LETTER_WIDTH));
+  const lines = wrapName(lane.name, letters, lane.role === "node" ? 4 : 2);
+  lines.forEach((line, i) =>
+    sketch.text(`name ${lane.role}`, [view.gutter / 2 - 2, y + (i - (lines.length - 1) / 2) * 13], line),
+  );
   if (lane.role !== "node") return;
   sketch.reserve([view.width / 2, y], view.width);
   sketch.keepClear([0, y - LABEL_HEIGHT], [view.width, y - LABEL_HEIGHT]);
@@ -110,7 +114,7 @@ function drawOperation(sketch, view, operation) {
  * @type {(event: NodeEvent) => string}
  */
 function captionOf({ lines }) {
-  const line = lines.find(isLog) ?? lines.find(([kind]) => !/^(net|stream|disk|link|log|fault)\./.test(kind));
+  const line = lines.find(isLog) ?? lines.find(([kind]) => !/^(net|stream|disk|link|log|fault)\.|^probe$/.test(kind));
   return line?.[1] ?? "";
 }
 
@@ -183,11 +187,11 @@ function drawHalo(sketch, view, style, item) {
 
 /** @type {(view: View, selected: Item | undefined, matches: Item[]) => Sketch} */
 function sketchDiagram(view, selected, matches) {
-  const sketch = new Sketch(view.width);
+  const sketch = new Sketch(view.width, view.gutter);
   drawFaults(sketch, view);
   drawAxis(sketch, view);
   for (const lane of view.rows.keys()) drawLane(sketch, view, lane);
-  for (const { y } of view.rows.values()) sketch.line("lifeline", [GUTTER, y], [view.width, y]);
+  for (const { y } of view.rows.values()) sketch.line("lifeline", [view.gutter, y], [view.width, y]);
   drawFailure(sketch, view);
   drawArrows(sketch, view, selected);
   for (const { operations } of view.rows.keys()) {
@@ -207,11 +211,11 @@ function sketchDiagram(view, selected, matches) {
  */
 function sketchOverview(view) {
   const { run, width } = view;
-  const sketch = new Sketch(width);
+  const sketch = new Sketch(width, view.gutter);
   /** @type {(style: string, period: Period, top: number, height: number) => void} */
   const bar = (style, { from, to }, top, height) => {
-    const scale = (width - GUTTER - 3) / run.end;
-    sketch.box(style, [GUTTER + from * scale, top], Math.max(2, (to - from) * scale), height);
+    const scale = (width - view.gutter - 3) / run.end;
+    sketch.box(style, [view.gutter + from * scale, top], Math.max(2, (to - from) * scale), height);
   };
   for (const fault of run.faults) bar("fault-bar", fault, 3, 5);
   const nodes = run.lanes.filter((lane) => lane.role === "node");
@@ -227,7 +231,7 @@ function sketchOverview(view) {
   for (const step of run.steps) bar("step-tick", step, 36, 6);
   if (run.verdict !== "pass") bar("failure-tick", { from: run.failedAt, to: run.failedAt }, 0, OVERVIEW_HEIGHT);
   bar("viewport", view.period(), 1, OVERVIEW_HEIGHT - 2);
-  sketch.text("tick", [GUTTER / 2 - 2, 15], "run");
-  sketch.text("tick", [GUTTER / 2 - 2, 29], durationText({ from: 0, to: run.end }));
+  sketch.text("tick", [view.gutter / 2 - 2, 15], "run");
+  sketch.text("tick", [view.gutter / 2 - 2, 29], durationText({ from: 0, to: run.end }));
   return sketch;
 }

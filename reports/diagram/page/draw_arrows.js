@@ -24,7 +24,7 @@ function endsOf(view, arrow) {
   // The bar of an operation would cover the head.
   if (arrow.lane.role === "client") b[1] -= 8;
   // An end far outside the view is moved closer. Otherwise the arrow would lie flat on a lane.
-  const [left, right] = [Math.max(a[0], GUTTER), Math.min(b[0], view.width + 12)];
+  const [left, right] = [Math.max(a[0], view.gutter), Math.min(b[0], view.width + 12)];
   a[0] = Math.max(a[0], left - 2 * (right - left));
   b[0] = Math.min(b[0], right + 2 * (right - left));
   if (b[0] <= a[0]) return [a, b];

@@ -10,6 +10,20 @@ const field = (name) => /** @type {HTMLInputElement} */ (part(name));
 /** @type {() => NodeListOf<HTMLElement>} */
 const storyLines = () => document.querySelectorAll(".story [data-step]");
 
+/**
+ * Several steps may be of one event.
+ * @type {(run: Run) => Map<NodeEvent, string[]>}
+ */
+function storyTexts(run) {
+  const texts = new Map();
+  for (const line of storyLines()) {
+    const event = run.steps[Number(line.dataset.step)];
+    const deeds = Array.from(line.querySelectorAll(".deed, li"), (deed) => deed.textContent);
+    texts.set(event, [...(texts.get(event) ?? []), ...deeds]);
+  }
+  return texts;
+}
+
 /** @type {() => Choices} */
 const readChoices = () => ({
   heartbeats: field("heartbeats").checked,
@@ -22,7 +36,8 @@ class Figure {
   selected;
   /** @type {Item[]} */
   matches = [];
-  sketch = new Sketch(0);
+  sketch = new Sketch(0, 0);
+  onDraw = () => {};
   #isDue = false;
 
   /** @param {Run} run */
@@ -54,18 +69,19 @@ class Figure {
   #draw() {
     this.#isDue = false;
     const { view } = this;
-    view.width = Math.max(2 * GUTTER, part("plot").clientWidth);
+    view.resize(part("plot").clientWidth);
     this.sketch = sketchDiagram(view, this.selected, this.matches);
     this.sketch.paint(part("plot"), view.height);
     sketchOverview(view).paint(part("overview"), OVERVIEW_HEIGHT);
     const period = view.period();
     part("period").textContent = `${timeText(period.from)} .. ${timeText(period.to)}`;
+    this.onDraw();
   }
 
   applyChoices() {
     const old = this.view;
     this.view = new View(this.run, readChoices());
-    this.view.width = old.width;
+    this.view.resize(old.width);
     this.update((view) => view.show(old.period(), 0));
   }
 
@@ -117,12 +133,12 @@ class Figure {
    */
   zoom(factor) {
     const x = this.selected ? this.view.x(this.selected.to) : -1;
-    this.update((view) => view.zoom(factor, x >= GUTTER && x <= view.width ? x : (GUTTER + view.width) / 2));
+    this.update((view) => view.zoom(factor, x >= view.gutter && x <= view.width ? x : (view.gutter + view.width) / 2));
   }
 
   /** @param {string} query */
   find(query) {
-    this.matches = search(this.run, query);
+    this.matches = search(this.run, query, storyTexts(this.run));
     part("found").textContent = query.trim() && `${this.matches.length.toLocaleString("en")} found`;
     this.update();
   }

@@ -1,24 +1,49 @@
 // Finds items by their text, and by their place beside another item.
 
 /**
- * The items that contain the text, in the order of time. Hidden ones are included. The text may
- * begin with the name of a lane, which limits the search to that lane.
- * @type {(run: Run, query: string) => Item[]}
+ * Brackets, commas and the like only separate words, so that "get x" finds "get(x)".
+ * @type {(text: string) => string}
  */
-function search(run, query) {
-  const words = query.toLowerCase().split(/\s+/).filter(Boolean);
-  if (words.length === 0) return [];
-  const only = run.lanes.find(({ name }) => name.toLowerCase() === words[0]);
-  const phrase = words.slice(only ? 1 : 0).join(" ");
-  /** @type {(text: string) => boolean} */
-  const has = (text) => text.toLowerCase().includes(phrase);
-  const found = [
-    ...run.events.filter(({ lines }) => lines.some((line) => line.some(has))),
-    ...run.arrows.filter(({ mishap }) => mishap && has(mishap)),
-    ...run.lanes.flatMap(({ operations }) => operations.filter(({ number, text }) => has(`#${number} ${text}`))),
-    ...run.faults.filter(({ label }) => has(label)),
-  ];
-  return found.filter(({ lane }) => !only || lane === only).sort((a, b) => a.to - b.to);
+const searchable = (text) => text.toLowerCase().replace(/[^\p{L}\p{N}#]+/gu, " ");
+
+/**
+ * The texts of an item, each of which is searched by itself. `story` has those of the steps.
+ * @type {(item: Item, story: Map<NodeEvent, string[]>) => string[]}
+ */
+function textsOf(item, story) {
+  switch (item.type) {
+    case "event":
+      return [...item.lines.map((line) => line.join(" ")), ...(story.get(item) ?? [])];
+    case "arrow":
+      return item.mishap ? [`${item.label} ${item.mishap}`] : [];
+    case "operation":
+      return [`#${item.number} ${item.label}`, `#${item.number} ${item.text}`];
+    case "fault":
+      return [`${item.label} ${item.amount}`];
+  }
+}
+
+/**
+ * The items that match, in the order of time. Hidden ones are included. The query may begin with
+ * the name of a lane, which limits the search to that lane. "#2" is the operation of that number.
+ * Any other query is a phrase; if nothing has it, its words may stand in any order.
+ * @type {(run: Run, query: string, story: Map<NodeEvent, string[]>) => Item[]}
+ */
+function search(run, query, story) {
+  const [first, ...rest] = query.trim().toLowerCase().split(/\s+/);
+  if (!first) return [];
+  const only = run.lanes.find(({ name }) => name.toLowerCase() === first);
+  const phrase = searchable(only ? rest.join(" ") : query).trim();
+  const operations = run.lanes.flatMap((lane) => lane.operations);
+  const items = [...run.events, ...run.arrows, ...operations, ...run.faults].filter(({ lane }) => !only || lane === only);
+  /** @type {(test: (text: string) => boolean) => Item[]} */
+  const where = (test) => items.filter((item) => textsOf(item, story).some((text) => test(searchable(text))));
+  if (/^#\d+$/.test(phrase)) return items.filter((item) => item.type === "operation" && `#${item.number}` === phrase);
+  if (!phrase && !only) return [];
+  const words = phrase.split(" ");
+  let found = where((text) => text.includes(phrase));
+  if (found.length === 0 && words.length > 1) found = where((text) => words.every((word) => text.includes(word)));
+  return found.sort((a, b) => a.to - b.to);
 }
 
 /** @type {(view: View, lane: Lane) => Item[]} */

@@ -61,7 +61,7 @@ function connectPlot(figure) {
 /** @type {(figure: Figure) => void} */
 function connectOverview(figure) {
   /** @type {(x: number) => number} */
-  const timeAt = (x) => clamp((x - GUTTER) / (figure.view.width - GUTTER), 0, 1) * figure.run.end;
+  const timeAt = (x) => clamp((x - figure.view.gutter) / (figure.view.width - figure.view.gutter), 0, 1) * figure.run.end;
   onClickOrDrag(
     part("overview"),
     ([x]) => figure.update((view) => view.centre(timeAt(x))),
@@ -92,11 +92,15 @@ function connectKeysAndButtons(figure) {
     ArrowUp: move(nextAcrossLanes, -1),
     ArrowDown: move(nextAcrossLanes, 1),
   };
-  part("plot").addEventListener("keydown", (event) => {
-    if (event.ctrlKey || event.metaKey || event.altKey || !(event.key in actions)) return;
-    event.preventDefault();
-    actions[event.key]();
-  });
+  // The keys work wherever a click on the diagram, its controls or the story has left the focus.
+  for (const area of [part("live"), ...storyLines()]) {
+    area.addEventListener("keydown", (event) => {
+      const isTyped = event.target === field("search");
+      if (isTyped || event.ctrlKey || event.metaKey || event.altKey || !(event.key in actions)) return;
+      event.preventDefault();
+      actions[event.key]();
+    });
+  }
   for (const button of part("tools").querySelectorAll("button"))
     button.addEventListener("click", actions[button.value]);
 }
@@ -129,7 +133,7 @@ async function startDiagram() {
   part("still").hidden = true;
   try {
     const figure = new Figure(unpack(await inflate(part("data").textContent ?? "")));
-    for (const connect of [connectPlot, connectOverview, connectKeysAndButtons, connectFields, connectStory]) {
+    for (const connect of [connectPlot, connectOverview, connectKeysAndButtons, connectFields, connectStory, connectAddress]) {
       connect(figure);
     }
   } catch (error) {

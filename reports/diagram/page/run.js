@@ -148,6 +148,7 @@ function unpack(packed) {
     faults: packed.faults.sort((a, b) => a.from - b.from).map((one) => ({ ...one, type: "fault", lane: lanes[0] })),
     witness: lanes.flatMap((lane) => lane.operations.filter((one) => one.inWitness)).sort((a, b) => a.from - b.from),
     steps: packed.steps.map((place) => events[place]),
+    causes: packed.causes,
     verdict: packed.verdict,
     failedAt: packed.failedAt,
     stalledAt: packed.stalledAt,

@@ -22,6 +22,18 @@ function cutToWidth(text, width) {
   return letters < 5 ? "" : `${text.slice(0, letters - 1)}…`;
 }
 
+/**
+ * Names of one system often differ only in their ends, so a name that is too long loses its middle.
+ * @type {(name: string, letters: number, linesMax: number) => string[]}
+ */
+function wrapName(name, letters, linesMax) {
+  const room = letters * linesMax;
+  const text = name.length <= room ? name : `${name.slice(0, letters - 1)}…${name.slice(letters - room)}`;
+  const count = Math.ceil(text.length / letters);
+  const length = Math.ceil(text.length / count);
+  return Array.from({ length: count }, (_, i) => text.slice(i * length, (i + 1) * length));
+}
+
 /** @type {(a: Point, b: Point, share: number) => Point} */
 const between = (a, b, share) => [a[0] + (b[0] - a[0]) * share, a[1] + (b[1] - a[1]) * share];
 
@@ -62,9 +74,13 @@ class Sketch {
   /** @type {{item: Item, a: Point, b: Point}[]} */
   #targets = [];
 
-  /** @param {number} width */
-  constructor(width) {
+  /**
+   * @param {number} width
+   * @param {number} gutter offered labels stay to the right of it
+   */
+  constructor(width, gutter) {
     this.width = width;
+    this.gutter = gutter;
   }
 
   /**
@@ -136,7 +152,7 @@ class Sketch {
     for (const { rank, style, text, places } of this.#offered.sort((a, b) => a.rank - b.rank)) {
       const half = (text.length * LETTER_WIDTH) / 2;
       for (const [wanted, y] of places) {
-        const x = clamp(wanted, GUTTER + half + 2, this.width - half - 2);
+        const x = clamp(wanted, this.gutter + half + 2, this.width - half - 2);
         const covers = this.#taken.some(
           (other) => Math.abs(other.y - y) < LABEL_HEIGHT && other.left < x + half && x - half < other.right,
         );

@@ -18,6 +18,8 @@ interface Packed {
     text: string,
   ][];
   steps: number[];
+  /** When the faults began that the opening view must show. */
+  causes: number[];
   verdict: string;
   failedAt: number;
   /** When progress ended, or -1. */
@@ -103,6 +105,8 @@ interface Run {
   arrows: Arrow[];
   witness: Operation[];
   steps: NodeEvent[];
+  /** When the faults began that the opening view must show. */
+  causes: number[];
   verdict: string;
   failedAt: number;
   /** When progress ended, or -1. */

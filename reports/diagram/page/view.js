@@ -1,6 +1,9 @@
 // Which part of the run is on the screen, and where. Nothing here touches the document.
 
-const GUTTER = 52;
+/** The room for the names of the lanes: at least this many pixels, and at most this share of the width. */
+const GUTTER_MIN = 52;
+const GUTTER_SHARE_MAX = 0.27;
+const NAME_LETTER_WIDTH = 7.9;
 const AXIS_HEIGHT = 24;
 const FAULT_HEIGHT = 18;
 const FAULT_ROWS_MAX = 6;
@@ -12,11 +15,11 @@ const OPENING_EVENTS = 50;
  * The times that explain the failure.
  * @type {(run: Run) => number[]}
  */
-function keyTimesOf({ steps, witness, failedAt, stalledAt }) {
+function keyTimesOf({ steps, witness, causes, failedAt, stalledAt }) {
   const operations = witness
     .slice(-KEY_OPERATIONS_MAX)
     .flatMap((one) => [one.from, lastAttemptOf(one)[0]?.from ?? one.from, Math.min(one.to, failedAt)]);
-  return [...steps.map(({ from }) => from), ...operations, ...(stalledAt < 0 ? [] : [stalledAt]), failedAt];
+  return [...steps.map(({ from }) => from), ...operations, ...causes, ...(stalledAt < 0 ? [] : [stalledAt]), failedAt];
 }
 
 /** @type {(event: NodeEvent) => boolean} */
@@ -31,6 +34,7 @@ const isUsed = ({ role, isInvolved, operations, events }) =>
 
 class View {
   width = 1000;
+  gutter = GUTTER_MIN;
   /** The places on the axis that are at the two edges. */
   left = 0;
   right = 1;
@@ -59,6 +63,13 @@ class View {
     for (const { from, to } of run.faults) times.push(from, to);
     this.squeezed = new Axis(times, keyTimesOf(run));
     this.axis = choices.squeeze ? this.squeezed : new Axis([0, run.end], []);
+  }
+
+  /** @param {number} width */
+  resize(width) {
+    this.width = Math.max(2 * GUTTER_MIN, width);
+    const letters = Math.max(0, ...Array.from(this.rows.keys(), ({ name }) => name.length));
+    this.gutter = Math.max(GUTTER_MIN, Math.min(letters * NAME_LETTER_WIDTH + 12, GUTTER_SHARE_MAX * this.width));
   }
 
   /** Returns where the faults end. */
@@ -94,7 +105,7 @@ class View {
 
   /** @param {number} time */
   x(time) {
-    return GUTTER + ((this.axis.placeOf(time) - this.left) / (this.right - this.left)) * (this.width - GUTTER);
+    return this.gutter + ((this.axis.placeOf(time) - this.left) / (this.right - this.left)) * (this.width - this.gutter);
   }
 
   /** @param {Lane} lane */
@@ -104,7 +115,7 @@ class View {
 
   /** @param {number} x */
   #placeAt(x) {
-    return this.left + ((x - GUTTER) / (this.width - GUTTER)) * (this.right - this.left);
+    return this.left + ((x - this.gutter) / (this.width - this.gutter)) * (this.right - this.left);
   }
 
   /** @param {number} x */
@@ -148,23 +159,29 @@ class View {
   }
 
   showFailure() {
+    const { times } = this.squeezed;
+    const { steps, causes, failedAt, stalledAt, end } = this.run;
+    /** @type {(time: number, events: number) => number} */
+    const moved = (time, events) => times[clamp(countWhile(times, (one) => one < time) + events, 0, times.length - 1)];
     // The end of a run that is stuck only repeats what began when progress ended.
-    if (this.run.stalledAt >= 0 && this.run.steps.length === 0) return this.showAround(this.run.stalledAt, OPENING_EVENTS);
+    if (stalledAt >= 0 && steps.length === 0) {
+      const from = Math.min(moved(stalledAt, -OPENING_EVENTS), ...causes.filter((time) => time < stalledAt));
+      return this.show({ from, to: moved(stalledAt, OPENING_EVENTS) });
+    }
     const keys = keyTimesOf(this.run);
     const [first, to] = [Math.min(...keys), Math.max(...keys)];
-    const { times } = this.squeezed;
-    const from = first < to ? first : times[Math.max(0, countWhile(times, (time) => time < to) - OPENING_EVENTS)];
-    this.show({ from, to: from < to ? to : this.run.end });
+    const from = first < failedAt ? first : moved(to, -OPENING_EVENTS);
+    this.show({ from, to: from < to ? to : end });
   }
 
   /** @param {number} time */
   centre(time) {
-    this.pan(this.x(time) - (GUTTER + this.width) / 2);
+    this.pan(this.x(time) - (this.gutter + this.width) / 2);
   }
 
   /** @param {number} pixels */
   pan(pixels) {
-    this.#moveTo(this.#placeAt(GUTTER + pixels), this.right - this.left);
+    this.#moveTo(this.#placeAt(this.gutter + pixels), this.right - this.left);
   }
 
   /**

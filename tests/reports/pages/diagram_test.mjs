@@ -101,6 +101,7 @@ async function followsThemeAndWidth(page) {
   const after = await inks();
   assert.deepEqual([before[0], after[0]], [before[1], after[1]]);
   assert.notEqual(before[0], after[0]);
+  await page.run(() => localStorage.clear());
   await page.tab.size(360, 600);
   assert.deepEqual(await page.labels(".step-number"), ["1", "2", "3"]);
   assert(await page.run(() => document.documentElement.scrollWidth <= innerWidth));

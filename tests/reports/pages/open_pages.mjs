@@ -144,6 +144,7 @@ async function assertReadableInAllLights(tab) {
   assert.equal(paper, "rgb(255, 255, 255)", "printed on white though dark was chosen");
   assert.deepEqual(await tab.run(faintText), [], "print");
   await tab.media({"prefers-color-scheme": "light"});
+  await tab.run(() => localStorage.clear());
 }
 
 const FIRST_SCREENS = {

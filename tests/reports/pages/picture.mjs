@@ -21,6 +21,11 @@ async function takePicture(report) {
   const browser = new Browser("chromium");
   try {
     const page = await DiagramPage.open(browser, report, {width: WIDTH});
+    // From a file, the command would show the temporary folder.
+    await page.run(() => {
+      const box = document.querySelector(".command");
+      box.querySelector("code").textContent = `plumbline replay ${box.dataset.word}`;
+    });
     await page.tab.send("Emulation.setScrollbarsHidden", {hidden: true});
     const {y} = await page.pointIn("#diagram-details", 0, 0);
     await page.tab.size(WIDTH, Math.floor(y));

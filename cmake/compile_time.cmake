@@ -11,7 +11,8 @@ set(cold_targets
   real_browse nodes_diagnosis nodes_startup nodes_controller_survey nodes_etcd_survey
   nodes_map_survey nodes_partition_survey real_command_line real_console scenarios_processes
   scenarios_launch scenarios_script real_plumbd nodes_discovery nodes_salvage network_etcd_admin
-  network_etcd_auth network_etcd_cluster network_etcd_election network_etcd_lock)
+  network_etcd_auth network_etcd_cluster network_etcd_election network_etcd_lock
+  scenarios_reproducer)
 
 # These are compiled as two units, so that a change of one file waits for half of them.
 set(large_targets nodes_etcd plumbline_reports)

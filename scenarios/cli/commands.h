@@ -63,6 +63,7 @@ void add_retest(CLI::App& app, Program& program);
 void add_list(CLI::App& app, Program& program);
 void add_why(CLI::App& app, Program& program);
 void add_trace(CLI::App& app, Program& program);
+void add_export(CLI::App& app, Program& program);
 void add_merge(CLI::App& app, Program& program);
 void add_report(CLI::App& app, Program& program);
 void add_new(CLI::App& app, Program& program);

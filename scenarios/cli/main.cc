@@ -64,10 +64,11 @@ int main(int argc, char** argv) {
   program.add_subject_options = add_subject_options;
   CLI::App app{"Tests the Plumbline store: simulates clusters with faults and checks the results.",
                "plumbline"};
-  for (const auto add : {add_sim,    add_crash,       add_replay,      add_shrink,  add_why,
-                         add_retest, add_list,        add_trace,       add_merge,   add_report,
-                         add_new,    add_check,       add_explain,     add_real,    add_maelstrom,
-                         add_plants, add_model_check, add_full_doctor, add_version, add_rerun}) {
+  for (const auto add :
+       {add_sim,         add_crash,   add_replay, add_shrink,    add_why,    add_retest,
+        add_list,        add_trace,   add_export, add_merge,     add_report, add_new,
+        add_check,       add_explain, add_real,   add_maelstrom, add_plants, add_model_check,
+        add_full_doctor, add_version, add_rerun}) {
     add(app, program);
   }
   return run(app, program, argc, argv);

@@ -34,6 +34,7 @@ struct FileCall {
   bool is_mapped = false;
   // Its stack, if hosts::Options::names_callers: "append (log.c:12) < main (server.c:99)".
   std::string caller = {};
+  bool is_of_range = false;  // of a sync: it is an msync, or the end of a write with O_DSYNC
 };
 
 // Makes one call of a start fail.

@@ -255,6 +255,7 @@ Status FileSystem::sync(Yield& yield, const Name& file, const std::string& path,
   FileCall call{inode != nullptr ? Kind::kSync : Kind::kSyncFolder, path};
   if (inode != nullptr) call.file = inode->id();
   call.size = point.pages.size() * kPageBytes;
+  call.is_of_range = scope.to < INT64_MAX;
   const auto before_effect = [&]() -> SimDisk::Spared {
     if (!point.pages.empty()) call.number = syncs_++;
     announce(call);

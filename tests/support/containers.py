@@ -47,3 +47,9 @@ def require_hosts(*plumbline):
     report = json.loads(doctor.stdout)
     if not report["healthy"]:
         raise unittest.SkipTest(report["programs"][-1]["advice"])
+
+
+def require_loop_devices():
+    trial = "unshare --net --mount --pid --fork sh -c ': <>$(losetup --find)'"
+    if subprocess.run(trial, shell=True, check=False).returncode != 0:
+        raise unittest.SkipTest("this test needs root and loop devices")

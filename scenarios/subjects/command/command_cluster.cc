@@ -283,6 +283,7 @@ void CommandCluster::judge_check(RunResult& result) const {
   };
   const crash::Finding found = crash().is_second_run ? crash::Finding() : explain(is_known);
   crash_json_ = found.json;
+  if (!crash().is_second_run) steps_json_ = crash::to_json(real_steps(found.blamed));
   const programs::Failure failure{
       RunVerdict::kViolation,
       property,
@@ -316,10 +317,23 @@ crash::Finding CommandCluster::explain(const crash::IsKnown& is_known) const {
                                    /*is_recovery=*/crash().points.size() > 1, folder);
 }
 
+crash::RealSteps CommandCluster::real_steps(const crash::Cause& cause) const {
+  const std::string& folder = command_->hosts().folder;
+  if (crash().failing_call) {
+    return crash::steps_of_failed_call(
+        *log_, *crash().failing_call,
+        static_cast<sim::CallFailure::Kind>(crash().failure.value_or(0)), afterwards_, folder);
+  }
+  if (crash().points.size() > 1) return {"needs a second loss of power, in the recovery"};
+  return crash::steps_of_power_loss(*log_, crash().points.front().calls, crashed_->lost, cause,
+                                    printed_, folder);
+}
+
 std::map<std::string, std::string> CommandCluster::further_files() const {
   std::map<std::string, std::string> files = {{"nodes/n1.log", last_ ? last_->log : host_->log()}};
   if (crashed_) files["printed.txt"] = inputs::masked(printed_);
   if (!crash_json_.empty()) files[crash::kCrashFile] = crash_json_;
+  if (!steps_json_.empty()) files[crash::kStepsFile] = steps_json_;
   if (last_) last_->remarks.add_file(files);
   return files;
 }

@@ -14,6 +14,7 @@
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/subjects/command/command_host.h"
 #include "scenarios/subjects/command/crash_points/finding.h"
+#include "scenarios/subjects/command/crash_points/real_steps.h"
 #include "scenarios/subjects/command/prepared_command.h"
 #include "scenarios/subjects/common/assertions/tally.h"
 #include "scenarios/subjects/common/failures/inspectable.h"
@@ -68,6 +69,7 @@ class CommandCluster final : public scenarios::SimCluster, public programs::Insp
   void judge_test(scenarios::RunResult& result) const;
   void judge_check(scenarios::RunResult& result) const;
   crash::Finding explain(const crash::IsKnown& is_known) const;
+  crash::RealSteps real_steps(const crash::Cause& cause) const;
 
   const std::shared_ptr<PreparedCommand> command_;
   assertions::Tally tally_{simulation()};  // with crash points, only the failures of the work
@@ -84,6 +86,7 @@ class CommandCluster final : public scenarios::SimCluster, public programs::Insp
   std::optional<Outcome> last_;
   std::string untested_;  // why the case does not exist
   mutable std::string crash_json_;
+  mutable std::string steps_json_;
 };
 
 }  // namespace plumbline::commands

@@ -24,13 +24,6 @@ std::size_t bisect(std::size_t low, std::size_t high,
   return high;
 }
 
-std::optional<std::size_t> call_of_change(const CallLog& log, std::uint64_t number) {
-  const auto after =
-      std::ranges::lower_bound(log.points(), number, {}, &CallLog::Point::last_change);
-  if (after == log.points().begin()) return std::nullopt;
-  return after - log.points().begin() - 1;
-}
-
 std::vector<std::uint64_t> lost_changes(const sim::DiskState& disk, const CrashCase& lost) {
   if (lost.changes_from == UINT64_MAX) return {};
   std::vector<std::uint64_t> numbers = disk.journal()->pending_numbers(disk);
@@ -187,6 +180,21 @@ class Search {
 };
 
 }  // namespace
+
+std::set<std::size_t> Cause::calls() const {
+  std::set<std::size_t> all;
+  for (const auto& one : {unsafe_since, lost_change, lost_write}) {
+    if (one) all.insert(*one);
+  }
+  return all;
+}
+
+std::optional<std::size_t> call_of_change(const CallLog& log, std::uint64_t number) {
+  const auto after =
+      std::ranges::lower_bound(log.points(), number, {}, &CallLog::Point::last_change);
+  if (after == log.points().begin()) return std::nullopt;
+  return after - log.points().begin() - 1;
+}
 
 std::vector<Suspect> list_suspects(const CallLog& log, std::size_t point,
                                    const sim::DiskState& disk, const CrashedDisk& crashed) {

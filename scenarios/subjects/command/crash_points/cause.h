@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "scenarios/subjects/command/crash_points/call_log.h"
@@ -17,7 +18,12 @@ struct Cause {
   std::optional<std::size_t> lost_change;
   std::optional<std::size_t> lost_write;
   std::optional<sim::Losses::Bytes> lost_bytes;  // of the file of that write, if it has a name
+
+  std::set<std::size_t> calls() const;  // those of the three numbers
 };
+
+// The call that has made the change of the journal with this number.
+std::optional<std::size_t> call_of_change(const CallLog& log, std::uint64_t number);
 
 // One of the losses of a disk.
 struct Suspect {

@@ -210,16 +210,14 @@ Finding explain_power_loss(CallLog& log, std::size_t point, const CrashedDisk& c
       is_recovery ? "after a second loss of power, in the recovery, " : "after a loss of power "};
   found.sentence +=
       point == 0 ? "before the first call." : "that follows " + words.call(point - 1) + ".";
-  std::set<std::size_t> blamed;
-  for (const auto& one : {cause.unsafe_since, cause.lost_change, cause.lost_write}) {
-    if (one) blamed.insert(*one);
-  }
+  const std::set<std::size_t> blamed = cause.calls();
   if (!blamed.empty() && !is_known(found.cause)) log.name_callers(*blamed.rbegin() + 1);
   if (cause.unsafe_since) found.sentence += words.not_atomic(*cause.unsafe_since, point);
   if (cause.lost_write)
     found.sentence += words.lost_write(*cause.lost_write, point, cause.lost_bytes);
   if (cause.lost_change) found.sentence += words.lost_change(*cause.lost_change, point);
   for (const std::size_t one : blamed) found.callers += words.stack(one);
+  found.blamed = cause;
   found.json = words.json(point, blamed, cause.unsafe_since ? "not atomic" : "lost", true);
   return found;
 }

@@ -16,6 +16,7 @@ struct Finding {
   std::string sentence;      // continues "the check fails "
   std::string json;          // for kCrashFile; see reports/FORMAT.md
   std::string callers = {};  // lines with the stack of each blamed call that has one
+  Cause blamed = {};         // of a loss of power
 };
 
 // These two give Finding::cause. `is_recovery`: the log is that of a recovery from an earlier loss

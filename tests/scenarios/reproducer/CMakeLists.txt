@@ -1,0 +1,1 @@
+plumbline_tests(test_scenarios_reproducer DEPS scenarios_reproducer)

@@ -1,6 +1,7 @@
 """The folders of examples/findings: findings_test.py PROGRAMS [CLASS].
 
-Those that Debian 12's programs show are replayed. Its etcd also runs the search for one."""
+Those that Debian 12's programs show are replayed, and three run their scripts. Its etcd also runs
+the search for one."""
 
 import json
 import re
@@ -8,7 +9,7 @@ import shutil
 import unittest
 
 from support import ROOT, Place, given, main
-from support.containers import require_hosts
+from support.containers import require_hosts, require_loop_devices
 
 FINDINGS = ROOT / "examples/findings"
 
@@ -16,7 +17,7 @@ FINDINGS = ROOT / "examples/findings"
 class Folders(unittest.TestCase):
     def test_the_page_lists_each_finding(self):
         page = (ROOT / "docs/testing/findings.md").read_text("utf-8")
-        self.assertEqual(set(re.findall(r"examples/findings/([\w-]+)/README.md", page)),
+        self.assertEqual(set(re.findall(r"examples/findings/(\w+-[\w-]+)/README.md", page)),
                          {file.parent.name for file in FINDINGS.glob("*-*/README.md")})
 
     def test_each_saved_run_has_its_files_and_nothing_of_the_machine_that_made_it(self):
@@ -28,6 +29,41 @@ class Folders(unittest.TestCase):
                 self.assertNotRegex(run.read_text("utf-8"), "/(work|root|home)/")
                 for name in json.loads(run.read_bytes())["scenario"]["program"]["files"]:
                     self.assertTrue(any((folder / name).exists() for folder in run.parents), name)
+
+    def test_each_finding_has_a_program_to_fetch_in_the_version_of_its_page(self):
+        rows = list(map(str.split, (FINDINGS / "programs.txt").read_text("utf-8").splitlines()))
+        for run in FINDINGS.glob("*/run.json"):
+            with self.subTest(run.parent.name):
+                version = next(row[3] for row in rows if row[0] == run.parent.name.split("-")[0])
+                self.assertIn(version, (run.parent / "README.md").read_text("utf-8"))
+
+    def test_each_crash_has_a_script_with_the_present_functions_and_files(self):
+        functions = (ROOT / "scenarios/subjects/command/reproducer/functions.sh").read_text("utf-8")
+        for run in FINDINGS.glob("*/run.json"):
+            program = json.loads(run.read_bytes())["scenario"]["program"]
+            if "crash" not in program["server"]:
+                continue
+            name = run.parent.name
+            advice = f"run ./dev finding {name} plumbline export {name}, and remove its issue.md"
+            script = (run.parent / "reproduce.sh").read_text("utf-8")
+            self.assertNotRegex(script, "/(work|root|home)/")
+            self.assertTrue(script.endswith(functions.partition("\n")[2]), advice)
+            for file in program["files"]:
+                self.assertTrue((FINDINGS / file).read_text("utf-8") in script, advice)
+
+
+class Scripts(unittest.TestCase):
+    def test_a_kill_a_failed_sync_and_a_loss_of_power_show_on_a_real_kernel(self):
+        require_loop_devices()
+        for name, proof in (("beanstalkd-compaction", "job 1 is lost"),
+                            ("tdb-failed-sync", "is rolled back"),
+                            ("xapian-commit", "Block overwritten")):
+            with self.subTest(name), Place() as place:
+                place.environment["PATH"] = "/usr/bin:/bin"
+                ran = place.run(FINDINGS / name / "reproduce.sh", text=True, timeout=None)
+                self.assertEqual(ran.returncode, 1, ran.stdout + ran.stderr)
+                self.assertEqual(ran.stdout.count("REPRODUCED"), 2, ran.stdout)
+                self.assertIn(proof, ran.stdout)
 
 
 class Replays(unittest.TestCase):

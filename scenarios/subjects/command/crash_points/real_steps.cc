@@ -89,6 +89,7 @@ class UnsyncedFiles {
     for (const auto& [file, indexes] : writes_) {
       for (const std::size_t i : indexes) paths_[file].insert(log.calls()[i].path);
     }
+    for (const sim::CrashCase::Bytes& loss : lost.files) writes_.erase(loss.file);
   }
 
   // The last of the writes before `end` that the case keeps.
@@ -96,7 +97,7 @@ class UnsyncedFiles {
     std::optional<std::size_t> last;
     for (const auto& [file, indexes] : writes_) {
       const auto after = std::ranges::lower_bound(indexes, end);
-      if (!is_lost(file) && after != indexes.begin()) last = std::max(last, {after[-1]});
+      if (after != indexes.begin()) last = std::max(last, {after[-1]});
     }
     return last;
   }
@@ -116,10 +117,6 @@ class UnsyncedFiles {
   }
 
  private:
-  bool is_lost(std::uint64_t file) const {
-    return std::ranges::contains(lost_.files, file, &sim::CrashCase::Bytes::file);
-  }
-
   // A file has its exact name if its pattern also fits one that keeps its bytes.
   std::set<std::string> globs_of(std::uint64_t file) const {
     std::set<std::string> globs;
@@ -128,8 +125,8 @@ class UnsyncedFiles {
       const auto fits = [&, glob = glob_of(path, folder_)](const std::string& other) {
         return matches(glob, other, folder_);
       };
-      const bool is_exact = std::ranges::any_of(paths_, [&](const auto& other) {
-        return !is_lost(other.first) && std::ranges::any_of(other.second, fits);
+      const bool is_exact = std::ranges::any_of(writes_, [&](const auto& kept) {
+        return std::ranges::any_of(paths_.at(kept.first), fits);
       });
       globs.insert(glob_of(path, folder_, is_exact));
     }
@@ -138,7 +135,8 @@ class UnsyncedFiles {
 
   const sim::CrashCase& lost_;
   const std::string& folder_;
-  std::map<std::uint64_t, std::vector<std::size_t>> writes_;  // by Inode::id(); indexes of calls
+  // By Inode::id(). Only the files that keep their bytes have writes, which are indexes of calls.
+  std::map<std::uint64_t, std::vector<std::size_t>> writes_;
   std::map<std::uint64_t, std::set<std::string>> paths_;
 };
 
@@ -178,14 +176,14 @@ std::string steps_without_loss(const CallLog& log, std::size_t point, std::strin
   return steps.finish();
 }
 
-std::string steps_with_loss(CallLog& log, std::size_t point, const sim::CrashCase& lost,
-                            std::string_view printed, const std::string& folder) {
-  const std::shared_ptr<const sim::DiskState> disk = log.disk_at(point);
-  const UnsyncedFiles files(log, point, *disk, lost, folder);
+std::string steps_with_loss(const CallLog& log, std::size_t point, const sim::DiskState& disk,
+                            const sim::CrashCase& lost, std::string_view printed,
+                            const std::string& folder) {
+  const UnsyncedFiles files(log, point, disk, lost, folder);
   const bool keeps_changes = lost.changes_from == UINT64_MAX;
   StepList steps(log, folder);
   if (const auto last =
-          keeps_changes ? std::nullopt : last_committed_call(log, *disk, lost, files)) {
+          keeps_changes ? std::nullopt : last_committed_call(log, disk, lost, files)) {
     steps.run_until(RealCalls(log.calls(), folder).last_visible(*last + 1));
     files.write_back(steps);
     steps.add("commit_journal");
@@ -229,7 +227,9 @@ RealSteps steps_of_power_loss(CallLog& log, std::size_t point, const sim::CrashC
   if (cause.unsafe_since)
     return {"", without_loss, kWholeWork, calls.list(point, blamed, "  <- not atomic") + end};
   if (const std::string obstacle = obstacle_of(lost); !obstacle.empty()) return {obstacle};
-  return {"", steps_with_loss(log, point, lost, printed, folder), without_loss,
+  const std::shared_ptr<const sim::DiskState> disk = log.disk_at(point);
+  if (!disk) return {"comes from a work that does not repeat"};
+  return {"", steps_with_loss(log, point, *disk, lost, printed, folder), without_loss,
           calls.list(point, blamed, "  <- not synced, and lost") + end};
 }
 

@@ -21,7 +21,7 @@ struct RealSteps {
   std::string calls = {};  // the decisive ones, as strace prints them
 };
 
-// `printed` is the output of the work, at least up to the point. REQUIRES: the log has that disk.
+// `printed` is the output of the work, at least up to the point.
 RealSteps steps_of_power_loss(CallLog& log, std::size_t point, const sim::CrashCase& lost,
                               const Cause& cause, std::string_view printed,
                               const std::string& folder);

@@ -242,8 +242,14 @@ finish_work() {
   wait "$process" || echo "  the work has ended with status $?"
 }
 
+# A trial sees only its own processes.
+wait_until_alone() {
+  local left
+  while left=(/proc/[0-9]*) && ((${#left[@]} > 1)); do sleep 0.1; done
+}
+
 kill_work() {
-  local tracer left
+  local tracer
   tracer=$(sed -En 's/^TracerPid:\s+([1-9].*)/\1/p' "/proc/$process/status" || :)
   disown "$process" || :
   kill -KILL "$process" || :
@@ -251,7 +257,7 @@ kill_work() {
   timeout --foreground 5 grep -F "<$DISK/" <&3 | sed -E 's/^[0-9]+ +/  and still after /' || :
   # strace can deadlock if a process is killed just while it stops.
   kill -KILL "$tracer" || :
-  while left=(/proc/[0-9]*) && ((${#left[@]} > 1)); do sleep 0.1; done
+  wait_until_alone
 } 2>/dev/null
 
 run_whole_work() {
@@ -333,6 +339,7 @@ mount_disk() {
 # This empties the cache.
 remount() {
   cd /
+  wait_until_alone
   umount "${overlays[@]}" $DISK
   mount_disk
 }

@@ -343,7 +343,8 @@ std::string run_key(const Json& line) {
 
 std::string Cluster::shape() const {
   const std::string prefix = std::string(look_of(verdict).name) + "/";
-  return signature.starts_with(prefix) ? signature.substr(prefix.size()) : signature;
+  const std::string rest = signature.substr(signature.starts_with(prefix) ? prefix.size() : 0);
+  return rest.substr(0, rest.find_last_not_of(' ') + 1);
 }
 
 double SuiteSummary::seeds_per_cpu_second() const {

@@ -76,9 +76,10 @@ std::string strip(const SuiteSummary& summary) {
                  with_commas(count_of(summary.verdicts, verdict)));
   }
   if (has_simulated_seeds(summary)) {
-    html += fact("simulated time", summary.virtual_hours() < 1
-                                       ? with_commas(summary.virtual_ms / 1'000) + " s"
-                                       : fmt::format("{:.2f} hours", summary.virtual_hours()));
+    html += fact("simulated time",
+                 summary.virtual_hours() < 1
+                     ? fmt::format("{:.1f} s", static_cast<double>(summary.virtual_ms) / 1e3)
+                     : fmt::format("{:.2f} hours", summary.virtual_hours()));
     html +=
         fact("seeds per processor second", fmt::format("{:.1f}", summary.seeds_per_cpu_second()));
     html += fact("events", with_commas(summary.events));

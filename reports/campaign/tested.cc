@@ -125,7 +125,8 @@ std::vector<TestedFact> tested_facts(const SuiteSummary& summary, bool has_count
   // The number of a disk is only its place in the campaign.
   if (!summary.crash_points) facts.push_back({"seeds", seed_ranges(summary)});
   if (Names checks = passed_checks(summary, has_counts); !checks.empty())
-    facts.push_back({"checks", std::move(checks), kLinesOfChecksMax});
+    facts.push_back({summary.failures() == 0 ? "checks" : "passed checks", std::move(checks),
+                     kLinesOfChecksMax});
   facts.push_back({"faults", struck_faults(summary)});
   return facts;
 }

@@ -236,7 +236,7 @@ std::string cut_text(std::string_view what, std::size_t shown, std::size_t all, 
 
 std::string operation_section(const RunFiles& run, const RowBudget& budget) {
   const auto& ops = run.history.operations;
-  if (ops.empty()) return folded_section("operations", "Operations", "<p>None.</p>\n");
+  if (ops.empty()) return "";
   const checker::Report* finding = run.finding();
   const TimeWindow window = run.violation_window();
   std::set<std::uint64_t> witness;

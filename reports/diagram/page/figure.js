@@ -51,6 +51,7 @@ class Figure {
       field(name).parentElement?.append(` (${count.toLocaleString("en")})`);
       field(name).parentElement?.toggleAttribute("hidden", count === 0);
     }
+    all('button[value="f"]', part("tools"))[0].hidden = run.verdict === "pass";
     this.view = new View(run, readChoices());
     this.showFailure();
   }

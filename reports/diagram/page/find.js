@@ -35,7 +35,9 @@ function search(run, query, story) {
   const only = run.lanes.find(({ name }) => name.toLowerCase() === first);
   const phrase = searchable(only ? rest.join(" ") : query).trim();
   const operations = run.lanes.flatMap((lane) => lane.operations);
-  const items = [...run.events, ...run.arrows, ...operations, ...run.faults].filter(({ lane }) => !only || lane === only);
+  const items = [...run.events, ...run.arrows, ...operations, ...run.faults].filter(
+    ({ lane }) => !only || lane === only,
+  );
   /** @type {(test: (text: string) => boolean) => Item[]} */
   const where = (test) => items.filter((item) => textsOf(item, story).some((text) => test(searchable(text))));
   if (/^#\d+$/.test(phrase)) return items.filter((item) => item.type === "operation" && `#${item.number}` === phrase);

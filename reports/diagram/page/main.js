@@ -61,7 +61,8 @@ function connectPlot(figure) {
 /** @type {(figure: Figure) => void} */
 function connectOverview(figure) {
   /** @type {(x: number) => number} */
-  const timeAt = (x) => clamp((x - figure.view.gutter) / (figure.view.width - figure.view.gutter), 0, 1) * figure.run.end;
+  const timeAt = (x) =>
+    clamp((x - figure.view.gutter) / (figure.view.width - figure.view.gutter), 0, 1) * figure.run.end;
   onClickOrDrag(
     part("overview"),
     ([x]) => figure.update((view) => view.centre(timeAt(x))),
@@ -133,7 +134,14 @@ async function startDiagram() {
   part("still").hidden = true;
   try {
     const figure = new Figure(unpack(await inflate(part("data").textContent ?? "")));
-    for (const connect of [connectPlot, connectOverview, connectKeysAndButtons, connectFields, connectStory, connectAddress]) {
+    for (const connect of [
+      connectPlot,
+      connectOverview,
+      connectKeysAndButtons,
+      connectFields,
+      connectStory,
+      connectAddress,
+    ]) {
       connect(figure);
     }
   } catch (error) {

@@ -63,6 +63,10 @@ function relocateCommands() {
     const text = code.textContent ?? "";
     const at = text.lastIndexOf(word);
     code.textContent = text.slice(0, at) + quoted + text.slice(at + word.length);
+    // A note may advise another command for the same run.
+    for (const { lastChild: note } of all(".banner")) {
+      if (note instanceof Text) note.data = note.data.replaceAll(` ${word} `, () => ` ${quoted} `);
+    }
   }
 }
 
@@ -114,8 +118,8 @@ function connectFilters() {
 function fitToFrame(frame) {
   if (frame.scrollWidth <= frame.clientWidth) return;
   const failure = frame.querySelector("svg .broken-label")?.getBoundingClientRect();
-  if (failure) {
-    const { left, right } = frame.getBoundingClientRect();
+  const { left, right } = frame.getBoundingClientRect();
+  if (failure && failure.left > (left + right) / 2) {
     frame.scrollLeft += Math.max(0, Math.min(failure.right + 24 - right, failure.left - left - 8));
   }
   const table = frame.querySelector("table");

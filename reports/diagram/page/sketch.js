@@ -126,7 +126,7 @@ class Sketch {
    * @type {(rank: number, style: string, text: string, places: Point[]) => void}
    */
   offerLabel(rank, style, text, places) {
-    if (text) this.#offered.push({ rank, style, text, places });
+    if (text) this.#offered.push({ rank, style, text: cutToWidth(text, this.width - this.gutter - 4), places });
   }
 
   /** @type {(item: Item, a: Point, b?: Point) => void} */

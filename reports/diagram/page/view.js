@@ -30,7 +30,7 @@ const isUsed = ({ role, isInvolved, operations, events }) =>
   role === "node" ||
   isInvolved ||
   operations.length > 0 ||
-  events.some(({ mark, arrows }) => mark !== "start" || arrows.length > 0);
+  events.some(({ mark, arrows }) => arrows.length > 0 || (mark !== "start" && (mark !== "dot" || role === "world")));
 
 class View {
   width = 1000;
@@ -105,7 +105,9 @@ class View {
 
   /** @param {number} time */
   x(time) {
-    return this.gutter + ((this.axis.placeOf(time) - this.left) / (this.right - this.left)) * (this.width - this.gutter);
+    return (
+      this.gutter + ((this.axis.placeOf(time) - this.left) / (this.right - this.left)) * (this.width - this.gutter)
+    );
   }
 
   /** @param {Lane} lane */
@@ -160,7 +162,8 @@ class View {
 
   showFailure() {
     const { times } = this.squeezed;
-    const { steps, causes, failedAt, stalledAt, end } = this.run;
+    const { steps, causes, failedAt, stalledAt, end, verdict } = this.run;
+    if (verdict === "pass") return this.show({ from: 0, to: end });
     /** @type {(time: number, events: number) => number} */
     const moved = (time, events) => times[clamp(countWhile(times, (one) => one < time) + events, 0, times.length - 1)];
     // The end of a run that is stuck only repeats what began when progress ended.

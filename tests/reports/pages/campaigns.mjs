@@ -53,10 +53,7 @@ export function writeShortLeaseScenario(place) {
 export function crashCommand(place, isDurable) {
   const folder = `$DATA/${"a-folder-of-the-application/".repeat(3)}`;
   const sync = isDurable ? "sync;" : "";
-  place.write(
-    "work.sh",
-    `for n in 1 2; do echo $n >>${folder}write-ahead-log-segment-00000$n; ${sync} echo $n; done`,
-  );
+  place.write("work.sh", `for n in 1 2; do echo $n >>${folder}write-ahead-log-segment-00000$n; ${sync} echo $n; done`);
   place.write("check.sh", `for n in $(cat); do grep -q $n ${folder}write-ahead-log-segment-00000$n || exit 1; done`);
   return `plumbline crash --setup 'mkdir -p ${folder}' --run 'sh work.sh' --check 'sh check.sh'`;
 }
@@ -64,7 +61,8 @@ export function crashCommand(place, isDurable) {
 function packBusyBox(place) {
   mkdirSync(place.path("image/root/bin"), { recursive: true });
   copyFileSync("/bin/busybox", place.path("image/root/bin/busybox"));
-  for (const name of ["sh", "sleep", "sync", "test", "touch"]) symlinkSync("busybox", place.path(`image/root/bin/${name}`));
+  for (const name of ["sh", "sleep", "sync", "test", "touch"])
+    symlinkSync("busybox", place.path(`image/root/bin/${name}`));
   execFileSync("tar", ["-cf", "layer.tar", "-C", "root", "."], { cwd: place.path("image") });
   const digest = createHash("sha256")
     .update(readFileSync(place.path("image/layer.tar")))

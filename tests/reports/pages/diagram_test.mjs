@@ -135,6 +135,12 @@ async function realRunShowsClientsAndFaults(page) {
   assert.deepEqual(await page.texts(".banner"), []);
 }
 
+async function passOpensOnTheWholeRun(page) {
+  const [from, to] = await page.period();
+  assert(from === 0 && to >= 2.62, `${from} .. ${to}`);
+  assert.doesNotMatch(await page.text(), /Failure/);
+}
+
 async function emptyRunHasNoLanes(page) {
   await page.click("Zoom in");
   assert.deepEqual(await page.labels(".name"), []);
@@ -200,6 +206,7 @@ try {
   await visit("long", [hundredThousandEventsMakeFewShapes]);
   await visit("cut", [cutRunKeepsItsStory]);
   await visit("real", [realRunShowsClientsAndFaults]);
+  await visit("pass", [passOpensOnTheWholeRun]);
   await visit("empty", [emptyRunHasNoLanes]);
   await visit(simulated, [simulatedRunShowsItsLateMessages]);
 } finally {

@@ -35,7 +35,12 @@ bool write_run_pages(const std::filesystem::path& folder) {
   real.trace = {};
   real.trace_hash = "0000000000000000";
   real.why.reset();
+  plumbline::reports::RunFiles pass = late_message_run();
+  pass.verdict = plumbline::reports::SeedVerdict::kPass;
+  pass.at_ns = 0;
+  pass.why.reset();
   return write_page(folder, "late", run_page(late_message_run())) &&
+         write_page(folder, "pass", run_page(pass)) &&
          write_page(folder, "markup", run_page(late_message_run("</script><img src=x>"))) &&
          write_page(folder, "long", run_page(late_message_run("append", 20'000))) &&
          write_page(folder, "cut",

@@ -6,7 +6,15 @@ import { join, relative, resolve } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { Browser, Tab } from "./browser.mjs";
-import { COMMIT, crashCommand, Place, SERVICES, SOURCE, writeComposeFile, writeShortLeaseScenario } from "./campaigns.mjs";
+import {
+  COMMIT,
+  crashCommand,
+  Place,
+  SERVICES,
+  SOURCE,
+  writeComposeFile,
+  writeShortLeaseScenario,
+} from "./campaigns.mjs";
 import { DiagramPage } from "./diagram_page.mjs";
 
 const [plumbline, folder] = process.argv.slice(2, 4).map((path) => resolve(path));
@@ -35,7 +43,10 @@ async function read(where, size, use) {
 }
 
 async function follow(page, link, file) {
-  assert(await page.run((text) => [...document.links].some((one) => one.textContent === text), link), `no link ${link}`);
+  assert(
+    await page.run((text) => [...document.links].some((one) => one.textContent === text), link),
+    `no link ${link}`,
+  );
   await page.click(link);
   const hasArrived = (end) => location.pathname.endsWith(end) && document.readyState === "complete";
   await page.wait(() => page.run(hasArrived, file).catch(() => false), file);
@@ -46,7 +57,7 @@ const firstScreen = (page) =>
   page.run(() => {
     const texts = [];
     const walker = document.createTreeWalker(document.querySelector("main"), NodeFilter.SHOW_TEXT);
-    for (let node; (node = walker.nextNode()); ) {
+    for (let node; (node = walker.nextNode());) {
       const range = document.createRange();
       range.selectNode(node);
       const box = range.getBoundingClientRect();
@@ -82,7 +93,9 @@ async function unreadableInTables(page) {
 }
 
 const emptyTables = (page) =>
-  page.run(() => [...document.querySelectorAll("table")].filter((one) => one.rows.length < 2).map((one) => one.caption.textContent));
+  page.run(() =>
+    [...document.querySelectorAll("table")].filter((one) => one.rows.length < 2).map((one) => one.caption.textContent),
+  );
 
 /** The page and the terminal both match each of `facts`. */
 async function assertTested(place, told, file, facts) {
@@ -102,7 +115,9 @@ function testStores() {
 
     test("names its seeds, checks and faults, and what never ran", async () => {
       const { scenarios, faults, tested } = JSON.parse(readFileSync(place.path("out/suite.json")));
-      const all = Object.keys(JSON.parse(readFileSync(place.path("out/campaigns.jsonl"), "utf8").split("\n")[0]).scenarios);
+      const all = Object.keys(
+        JSON.parse(readFileSync(place.path("out/campaigns.jsonl"), "utf8").split("\n")[0]).scenarios,
+      );
       const [commonest] = Object.entries(faults).sort((a, b) => b[1].struck - a[1].struck);
       await assertTested(place, told, "out/suite.html", [
         /seeds:? +0x1 to 0x5/,
@@ -112,7 +127,10 @@ function testStores() {
         new RegExp(`never ran:? +${all.length - 5} of ${all.length} scenarios,? \\d+ of \\d+ kinds of faults`),
       ]);
       assert.deepEqual([...tested.scenarios_never_run, ...Object.keys(scenarios)].sort(), all);
-      assert(tested.faults_never_struck.some((kind) => !(kind in faults)), "a kind that was never drawn");
+      assert(
+        tested.faults_never_struck.some((kind) => !(kind in faults)),
+        "a kind that was never drawn",
+      );
       const page = readFileSync(place.path("out/suite.html"), "utf8");
       for (const name of [...tested.scenarios_never_run, ...tested.faults_never_struck]) {
         assert(page.includes(name), name);
@@ -122,12 +140,14 @@ function testStores() {
     test("has readable tables on a phone", () =>
       read(place.path("out/suite.html"), PHONE, async (page) => {
         assert.deepEqual(await unreadableInTables(page), []);
-        const rowHeight = (table) => document.querySelector(table).offsetHeight / document.querySelector(table).rows.length;
+        const rowHeight = (table) =>
+          document.querySelector(table).offsetHeight / document.querySelector(table).rows.length;
         assert((await page.run(rowHeight, "#probes table")) < 50);
       }));
 
     test("keeps a filter in its address", async () => {
-      const shown = () => [...document.querySelectorAll("#probes tbody tr")].filter((row) => row.checkVisibility()).length;
+      const shown = () =>
+        [...document.querySelectorAll("#probes tbody tr")].filter((row) => row.checkVisibility()).length;
       const [url, count] = await read(place.path("out/suite.html"), LAPTOP, async (page) => {
         await page.run(() => document.querySelector("#probes details")?.setAttribute("open", ""));
         await page.fill("Show rows that contain: ", "raft.");
@@ -143,7 +163,8 @@ function testStores() {
     const place = newPlace("stale");
     let run, seed, original, shrunk;
     const witnessOf = (name) =>
-      JSON.parse(readFileSync(place.path(`${run}/${name}verdict.json`))).reports.find((one) => one.witness?.length).witness;
+      JSON.parse(readFileSync(place.path(`${run}/${name}verdict.json`))).reports.find((one) => one.witness?.length)
+        .witness;
     before(() => {
       writeShortLeaseScenario(place);
       const told = place.shell("plumbline sim lease.json --seeds 50 --jobs 1 --max-failures 1 --explain 600", 1);
@@ -152,7 +173,10 @@ function testStores() {
     });
 
     test("has its operations and its fault on the first screen", async () => {
-      for (const [file, name] of [[original, ""], [shrunk, "shrunk/"]]) {
+      for (const [file, name] of [
+        [original, ""],
+        [shrunk, "shrunk/"],
+      ]) {
         const screen = await read(file, LAPTOP, firstScreen);
         for (const number of witnessOf(name)) assert.match(screen, new RegExp(`#${number} \\w+\\(`));
         assert.match(screen, /partition of n1/);
@@ -177,7 +201,9 @@ function testStores() {
         assert.match(await firstScreen(page), /✖ #\d+ get/);
         assert.deepEqual(await unreadableInTables(page), []);
       });
-      await read(place.path("out/suite.html"), PHONE, async (page) => assert.deepEqual(await unreadableInTables(page), []));
+      await read(place.path("out/suite.html"), PHONE, async (page) =>
+        assert.deepEqual(await unreadableInTables(page), []),
+      );
     });
 
     test("leaves no gap for the key of a finding that has none", () =>
@@ -274,10 +300,13 @@ function testStores() {
       const artifact = reader.path("it's a #1 $HOME 100%");
       cpSync(place.path("out"), artifact, { recursive: true });
       for (const file of ["out/suite.html", `${run}/report.html`, `${run}/shrunk/report.html`]) {
-        const commands = new Set(await read(join(artifact, relative("out", file)), LAPTOP, (page) => page.texts(".command code")));
+        const commands = new Set(
+          await read(join(artifact, relative("out", file)), LAPTOP, (page) => page.texts(".command code")),
+        );
         assert(commands.size > 0, `${[...commands]}`);
         for (const command of commands) assert.match(reader.shell(command, 1), /linearizab/);
-        if (!file.includes("shrunk")) assert([...commands].some((one) => one.includes(`--seed ${seed}`) && one.includes(COMMIT)));
+        if (!file.includes("shrunk"))
+          assert([...commands].some((one) => one.includes(`--seed ${seed}`) && one.includes(COMMIT)));
       }
     });
   });
@@ -294,7 +323,10 @@ function testPrograms() {
       `sim --bin ${join(SOURCE, "examples/programs/node.py")} -w broadcast --faults none --time 1 --seeds 1`,
       [/seeds:? +0x1\b/, /checks:? .*set/, /faults:? +none/, /never ran:? +(\d+) of \1 kinds of faults/],
     ],
-    "--run": ["sim --run true --seeds 3 --faults none", [/seeds:? +0x1 to 0x3/, /checks:? +exit status 0/, /never ran:? .*preempt/]],
+    "--run": [
+      "sim --run true --seeds 3 --faults none",
+      [/seeds:? +0x1 to 0x3/, /checks:? +exit status 0/, /never ran:? .*preempt/],
+    ],
   };
   for (const [mode, [words, facts]] of Object.entries(passes)) {
     test(`a pass of ${mode} says what was tested`, async () => {
@@ -337,6 +369,14 @@ function testPrograms() {
     assert.match(place.shell(commands.find((one) => one.endsWith("--disk disk"))), /wrote the disk/);
   });
 
+  test("a note's command for a core file works in a moved folder", async () => {
+    const place = newPlace("signal");
+    place.shell("plumbline sim --run 'kill -SEGV $$' --seed 1 --explain 0 || mv out moved");
+    const notes = await read(place.path("moved/suite.html"), LAPTOP, (page) => page.texts(".banner"));
+    const [command] = `${notes}`.match(/plumbline replay \S+ --core n1/);
+    assert.match(place.shell(`${command} || true`), /gdb/);
+  });
+
   describe("a service that fails two seconds after a loss of power", () => {
     const place = newPlace("services");
     const file = place.path("out/runs/compose-commands-0x1/report.html");
@@ -349,6 +389,7 @@ function testPrograms() {
       for (const size of [LAPTOP, PHONE]) {
         await read(file, size, async (page) => {
           assert.equal((await page.labels(".name.node")).join(""), `${SERVICES.join("")}script`);
+          assert.deepEqual(await page.labels(".name.client"), [], "clients that do nothing");
           const isClipped = (name) => name.getBBox().x < 0;
           assert(!(await page.run(`() => [...document.querySelectorAll(".name")].some(${isClipped})`)));
         });

@@ -72,10 +72,9 @@ class Figure {
     for (const std::int64_t time : times) slots_.emplace(time, slots_.size());
   }
 
+  // In the order of the first calls, so that most arrows lead down, and not through a label.
   void place_lanes() {
-    for (const Operation* op : ops_) lanes_.emplace(op->process, 0);
-    std::size_t next = 0;
-    for (auto& [process, lane] : lanes_) lane = next++;
+    for (const Operation* op : ops_) lanes_.emplace(op->process, lanes_.size());
   }
 
   // The most generous layout that fits; otherwise the narrowest.

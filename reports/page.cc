@@ -51,7 +51,7 @@ gap:0 2rem;align-items:start}
 .columns>*{min-width:0}
 #checks table,#keys table{width:auto;min-width:40%}
 #findings td{overflow-wrap:break-word}
-.hero{max-height:none;background:var(--box);padding:.5rem}
+.scroll.hero{max-height:none;background:var(--box);padding:.5rem}
 .hero svg{max-width:100%;min-width:50rem;height:auto}
 #witness h2{margin-top:.8rem}
 #witness svg{min-width:0}

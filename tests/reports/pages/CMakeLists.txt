@@ -5,6 +5,8 @@ plumbline_test(check_pages_in_a_browser test_pages ${CMAKE_CURRENT_SOURCE_DIR}/t
   $<TARGET_FILE:make_check_pages> ${CMAKE_CURRENT_BINARY_DIR}/pages)
 plumbline_test(diagram_in_a_browser diagram_test.mjs node diagram_test.mjs
   $<TARGET_FILE:make_check_pages> $<TARGET_FILE:plumbline> ${CMAKE_CURRENT_BINARY_DIR}/runs)
+plumbline_test(figures_in_a_browser figures_test.mjs node figures_test.mjs
+  $<TARGET_FILE:plumbline> ${CMAKE_CURRENT_BINARY_DIR}/figures)
 foreach(kind stores programs)
   plumbline_test(reports_of_${kind}_in_a_browser readers_test.mjs node readers_test.mjs
     $<TARGET_FILE:plumbline> ${CMAKE_CURRENT_BINARY_DIR}/${kind} ${kind})

@@ -1,9 +1,11 @@
-// Saves the story and the diagram of the README's failure: node picture.mjs PLUMBLINE FILE
-import {execFileSync} from "node:child_process";
+// Saves the manual's pictures of reports: node picture.mjs PLUMBLINE FOLDER
+import {execFileSync, spawnSync} from "node:child_process";
 import {mkdtempSync, rmSync, writeFileSync} from "node:fs";
 import {tmpdir} from "node:os";
 import {join, resolve} from "node:path";
-import {Browser} from "./browser.mjs";
+import {pathToFileURL} from "node:url";
+import {Browser, Tab} from "./browser.mjs";
+import {SOURCE} from "./campaigns.mjs";
 import {DiagramPage, failingRun} from "./diagram_page.mjs";
 
 const WIDTH = 1180;
@@ -36,11 +38,26 @@ async function takePicture(report) {
   }
 }
 
-const [program, file] = process.argv.slice(2);
+/** @type {(program: string, page: string) => Promise<Buffer>} */
+async function drawAnomaly(program, page) {
+  spawnSync(program, ["check", "docs/examples/old-price.edn", "--level", "snapshot-isolation", "--html", page], {cwd: SOURCE});
+  const browser = new Browser("chromium");
+  try {
+    const tab = await Tab.open(browser, pathToFileURL(page).href, {width: 900});
+    const clip = await tab.run(() => document.querySelector("#why svg").getBoundingClientRect().toJSON());
+    const {data} = await tab.send("Page.captureScreenshot", {clip: {...clip, scale: 1}, captureBeyondViewport: true});
+    return Buffer.from(data, "base64");
+  } finally {
+    await browser.close();
+  }
+}
+
+const [program, pictures] = process.argv.slice(2);
 const folder = mkdtempSync(join(tmpdir(), "report-picture-"));
 try {
-  writeFileSync(file, await takePicture(writeReport(resolve(program), folder)));
-  console.log(`The picture is in ${file}.`);
+  writeFileSync(join(pictures, "report.png"), await takePicture(writeReport(resolve(program), folder)));
+  writeFileSync(join(pictures, "anomaly.png"), await drawAnomaly(resolve(program), join(folder, "anomaly.html")));
+  console.log(`The pictures are in ${pictures}.`);
 } finally {
   rmSync(folder, {recursive: true});
 }

@@ -52,7 +52,7 @@ class Commands(explorer_test.Case):
     def test_shrink_says_if_its_budget_has_ended_it(self):
         for budget in (0, 86400):
             told = self.call("shrink", "--seed", 2, "--out", "small.json", "--time-budget", budget,
-                             code=0)
+                             code=0).stdout
             self.assertEqual("the time budget has ended" in told, budget == 0, told)
 
     def test_two_scenarios_with_one_name(self):

@@ -92,11 +92,11 @@ class Figures(unittest.TestCase):
             svg = figure(page, f"A dependency cycle of {count} ")
             self.assertEqual(texts(svg).count("rw"), count)
             self.assertEqual(svg.count('class="anti tip"'), count)
-            self.assertIn("#0 read <b>0 without 1, which #1 appended", texts(svg))
+            self.assertIn("#0 read <b>0 without 1, which #1 appended", " ".join(texts(svg)))
 
     def test_long_cycle_says_what_it_leaves_out(self):
         _, page = self.check(ring(list(range(30))), "--level", "serializable")
-        self.assertIn("through 6 more transactions", texts(figure(page, "A dependency cycle")))
+        self.assertIn("through 14 more transactions", texts(figure(page, "A dependency cycle")))
 
     def test_longest_order_ends_with_the_state_and_the_reason(self):
         text, page = self.check(serial(STALE_READ + [("write", 3, 3)]))

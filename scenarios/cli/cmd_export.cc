@@ -20,9 +20,11 @@ namespace {
 struct ExportArguments {
   std::string run;
   std::string out;
+  std::string format;
 };
 
-Exit write_export(const reproducer::Failure& failure, const std::filesystem::path& folder) {
+Exit write_export(const reproducer::Failure& failure, const std::filesystem::path& folder,
+                  const std::string& format) {
   namespace fs = std::filesystem;
   const fs::path script = (folder / reproducer::kScriptFile).lexically_normal();
   const fs::path text = (folder / reproducer::kTextFile).lexically_normal();
@@ -33,6 +35,11 @@ Exit write_export(const reproducer::Failure& failure, const std::filesystem::pat
   if (!written) return fail_with(Exit::kInfrastructure, written.error().detail);
   fs::permissions(script, fs::perms::owner_exec | fs::perms::group_exec | fs::perms::others_exec,
                   fs::perm_options::add, error);
+  if (format == "json") {
+    print_json(
+        {{"script", script.native()}, {"text", text.native()}, {"needs", failure.needs.others}});
+    return Exit::kPassed;
+  }
   print_text("wrote %s and %s\n", script.c_str(), text.c_str());
   for (const reproducer::TextFile& file : failure.needs.files)
     print_text("  the script contains %s\n", file.path.c_str());
@@ -53,7 +60,7 @@ Exit write_export(const reproducer::Failure& failure, const std::filesystem::pat
 
 // The replay makes sure that the steps fit the programs and files that the script will have.
 Exit export_replay(const scenarios::RunFile& file, const std::string& replay,
-                   const std::filesystem::path& out) {
+                   const std::filesystem::path& out, const std::string& format) {
   const auto run = reports::load_run_files(replay);
   if (!run) return fail_with(Exit::kInfrastructure, run.problem().text());
   const auto steps = reports::file_content(replay + "/" + crash::kStepsFile);
@@ -71,7 +78,7 @@ Exit export_replay(const scenarios::RunFile& file, const std::string& replay,
   const auto inputs = reports::file_content(replay + "/" + scenarios::kInputsFile);
   failure.needs = reproducer::find_needs(scenarios::parse_inputs(inputs.value_or("")),
                                          program.folder, reproducer::commands_of(program));
-  return write_export(failure, out);
+  return write_export(failure, out, format);
 }
 
 Exit run_export(const Program& program, const ExportArguments& arguments) {
@@ -88,7 +95,7 @@ Exit run_export(const Program& program, const ExportArguments& arguments) {
   std::error_code error;
   std::filesystem::path out = arguments.out.empty() ? arguments.run : arguments.out;
   if (arguments.out.empty() && !is_directory(out, error)) out = ("." / out).parent_path();
-  return export_replay(*file, *replay.path(), out);
+  return export_replay(*file, *replay.path(), out, arguments.format);
 }
 
 }  // namespace
@@ -100,6 +107,7 @@ void add_export(CLI::App& app, Program& program) {
   command->add_option("RUN", arguments->run, "directory of a run, or its run.json")->required();
   command->add_option("--out", arguments->out,
                       "folder for the script and a text; by default that of the run");
+  add_format_option(*command, arguments->format);
   command->callback([arguments, &program] { program.exit = run_export(program, *arguments); });
 }
 

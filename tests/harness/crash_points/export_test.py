@@ -53,6 +53,9 @@ class Files(Export):
         self.write("work.sh", WORK)
         run = self.find("sh work.sh", CHECK)
         self.assertIn("the script contains work.sh", self.plumbline("export", run, code=0))
+        told = json.loads(self.plumbline("export", run, "--format=json", code=0))
+        self.assertEqual(told, {"script": str(run / "reproduce.sh"), "text": str(run / "issue.md"),
+                                "needs": []})
         text = (run / "issue.md").read_text("utf-8")
         self.assertIn("an fsync of $DATA/new after that call", " ".join(text.split()))
         self.assertIn("pwrite64(<$DATA/new>, ..., 2, 0)  <- not synced, and lost", text)

@@ -22,7 +22,6 @@ using checker::Value;
 using testing::Drawn;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-using testing::occurrences;
 using testing::section_of;
 using testing::without_blanks;
 

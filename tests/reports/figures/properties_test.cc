@@ -31,7 +31,6 @@ using checker::Operation;
 using checker::Report;
 using checker::Value;
 using testing::Drawn;
-using ::testing::HasSubstr;
 using testing::without_blanks;
 
 using Tally = std::map<std::string, int>;
@@ -148,7 +147,8 @@ void expect_drawn_proof(const checker::RandomCase& one, const Report& finding, c
     for (const CycleEdge& edge : part.edges) {
       expect_true_edge(one.history, one.options.params.initial.value_or(Value()), finding, part,
                        edge);
-      if (is_whole) EXPECT_THAT(drawn.words, HasSubstr(without_blanks(edge.kind + edge.why)));
+      EXPECT_TRUE(!is_whole || drawn.words.contains(without_blanks(edge.kind + edge.why)))
+          << edge.why;
     }
     for (const CitedStep& step : part.cited) {
       const std::string text = "#" + std::to_string(step.operation) + " " + step.text;

@@ -207,8 +207,9 @@ void print_briefly(const Replayed& replayed, std::size_t lines_max) {
       print_text("%s\n", line.c_str());
     return;
   }
-  const std::vector<std::string> faults =
-      fault_lines(*replayed.trace, failure_time(replayed.result).ns, lines_max / 4);
+  std::vector<std::string> faults;
+  if (replayed.trace)
+    faults = fault_lines(*replayed.trace, failure_time(replayed.result).ns, lines_max / 4);
   if (!faults.empty()) {
     print_text("the last faults:\n");
     for (const std::string& line : faults) print_text("%s\n", line.c_str());

@@ -34,6 +34,22 @@ fetch_program() {
   esac || refuse "cannot fetch $package $version"
 }
 
+# in_findings FOLDER COMMAND...: replaces the shell by the command, in examples/findings and with the programs of FOLDER.
+in_findings() {
+  exec env -C examples/findings -u PYTHONPATH -u JOBS -u RC_PARAMS PATH="$1/path:$PATH_FOR_PROGRAMS" NODE_PATH="$1/node_modules" "${@:2}"
+}
+
+# prepare_finding FOLDER NAME: a finding in a library has a script `prepare`, which compiles our program into $FETCHED/path.
+prepare_finding() {
+  local record=$1/prepared-$2 sources
+  [ -e "examples/findings/$2/prepare" ] || return 0
+  sources=$(find "examples/findings/$2" -type f ! -name README.md ! -name run.json -exec sha256sum {} + | sort)
+  [[ ! -f $record || $(<"$record") != "$sources" ]] || return 0
+  rm -f "$record"
+  (FETCHED=$1 in_findings "$1" "$2/prepare") </dev/null >&2 || refuse "examples/findings/$2/prepare has failed"
+  echo "$sources" >"$record"
+}
+
 # run_finding NAME [COMMAND...]: the command runs in examples/findings, and is the replay by default.
 run_finding() {
   [ -f "examples/findings/${1:-}/run.json" ] || refuse "name a folder of examples/findings: ./dev finding git-reftable"
@@ -45,11 +61,12 @@ run_finding() {
     while read -ra row; do fetch_program "$folder" "${row[@]:1}" </dev/null; done <<<"$rows"
     echo "$folder $rows" >"$folder/fetched"
   fi
+  prepare_finding "$folder" "$1"
   [ $# -gt 1 ] || set -- "$1" plumbline replay "$1/run.json"
   if [[ -z ${PLUMBLINE:-} && " ${*:2} " =~ \ (plumbline|servers/search)\  ]]; then
     build_to_run plumbline
     export PLUMBLINE=$PWD/$PROGRAMS/plumbline
   fi
   [ "$2" != plumbline ] || set -- "$1" "$PLUMBLINE" "${@:3}"
-  exec env -C examples/findings -u PYTHONPATH -u JOBS -u RC_PARAMS PATH="$folder/path:$PATH_FOR_PROGRAMS" NODE_PATH="$folder/node_modules" "${@:2}"
+  in_findings "$folder" "${@:2}"
 }

@@ -51,6 +51,27 @@ class Folders(unittest.TestCase):
             for file in program["files"]:
                 self.assertTrue((FINDINGS / file).read_text("utf-8") in script, advice)
 
+    def test_a_program_is_prepared_again_only_after_a_change_or_a_failure(self):
+        with Place() as place:
+            folder = place.path / "examples/findings/pool-close"
+            folder.mkdir(parents=True)
+            (folder.parent / "programs.txt").write_text("pool nowhere pool 1.0\n")
+            (folder / "run.json").touch()
+            (folder / "prepare").touch(0o755)
+            (folder / "prepare").write_text('#!/bin/sh\necho compiles\n'
+                                            'install pool-close/source "$FETCHED/path/race"\n')
+
+            def run():
+                ran = place.run("bash", "-euc", 'refuse() { exit 2; }; PATH_FOR_PROGRAMS=$PATH; '
+                                'source "$0"; run_finding pool-close race',
+                                ROOT / "tools/findings.sh", text=True)
+                return ran.returncode, ran.stdout, "compiles" in ran.stderr
+
+            self.assertEqual([run(), run()], [(2, "", True)] * 2)
+            for word in ("first", "second"):
+                (folder / "source").write_text(f"#!/bin/sh\nprintf {word}\n")
+                self.assertEqual([run(), run()], [(0, word, True), (0, word, False)])
+
 
 class Scripts(unittest.TestCase):
     def test_a_kill_a_failed_sync_and_a_loss_of_power_show_on_a_real_kernel(self):

@@ -58,6 +58,8 @@ void Folders::add(HostId host, const std::string& path, const Descriptor& upper,
                   const std::string& left_out) {
   const bool is_overlay = upper.get() >= 0;
   Mount& mount = mounts_.emplace_back(Location{host, path}, open_path(path), is_overlay);
+  if (struct stat layer{}; is_overlay && ::fstat(upper.get(), &layer) == 0)
+    mount.upper_device = layer.st_dev;
   add_entry(mount, (is_overlay ? upper : mount.root).path(), "", !is_overlay, left_out);
 }
 
@@ -96,6 +98,19 @@ const Folders::Location* Folders::find(dev_t device) const {
     return root.st_dev == device && S_ISDIR(root.st_mode);
   });
   return found == mounts_.end() ? nullptr : &found->location;
+}
+
+// For a file of an overlay, /proc shows the device of the mount, or before Linux 6.8 that of its
+// layer. fstat() may show a third one.
+std::optional<FileKey> Folders::find_mapped(dev_t device, ino_t inode) const {
+  for (const Mount& mount : mounts_) {
+    if (device != mount.entries.front().status.st_dev && device != mount.upper_device) continue;
+    for (const Entry& entry : mount.entries) {
+      if (S_ISREG(entry.status.st_mode) && entry.status.st_ino == inode)
+        return key_of(entry.status);
+    }
+  }
+  return std::nullopt;
 }
 
 void Folders::copy_entry(const Mount& mount, const Entry& entry,

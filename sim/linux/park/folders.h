@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <list>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -45,6 +46,8 @@ class Folders {
   const Location* find(FileKey file) const;
   // Of the mount with this device, or null.
   const Location* find(dev_t device) const;
+  // The file with the numbers that /proc shows for a mapping, if it has a name.
+  std::optional<FileKey> find_mapped(dev_t device, ino_t inode) const;
 
   void copy() const;
   void renumber(Renumbering& numbers) const;
@@ -62,6 +65,7 @@ class Folders {
     Location location;
     Descriptor root;
     bool is_overlay;
+    dev_t upper_device = 0;           // of an overlay
     std::vector<Entry> entries = {};  // parents first
   };
 

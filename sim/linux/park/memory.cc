@@ -72,6 +72,12 @@ void find_source(const Folders& folders, const NamelessFiles& nameless, const Ma
     mapping.source = Source::kNameless;
     mapping.path.clear();
     mapping.device = key->first;
+  } else if (const std::optional<FileKey> linked = folders.find_mapped(real.device, real.inode)) {
+    // The mapped name is gone, but the file has another one, as after sem_open().
+    mapping.source = Source::kNamed;
+    mapping.path = folders.find(*linked)->path;
+    require_copy(::stat(mapping.path.c_str(), &file) == 0 && key_of(file) == *linked,
+                 "a mapped file has its name on another host");
   } else if (mapping.is_shared) {
     mapping.source = Source::kNameless;
   }

@@ -59,6 +59,15 @@ class Conformance(Hosted):
                     self.setUp()
                     self.compare(name, refusal)
 
+    def test_a_fork_at_each_step_keeps_a_mapping_with_its_linked_file(self):
+        for name in ("named_semaphore_is_opened_later",
+                     "mapping_stays_with_the_other_name_of_its_file"):
+            with self.subTest(name):
+                run = self.on_hosts(f"1:exec {shlex.quote(str(given.cases))} {name}",
+                                    PLUMBLINE_FORKS="1")
+                self.assertEqual(run.stdout.splitlines(), self.natively(name))
+                self.assertRegex(run.stderr, r"[1-9]\d+ forks")
+
     def test_fork_succeeds_while_the_machine_gets_new_folders(self):
         is_over = threading.Event()
 

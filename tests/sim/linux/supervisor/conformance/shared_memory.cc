@@ -43,6 +43,32 @@ HOST_CASE(named_semaphore_wakes_another_process) {
   SHOW(status_of(child));
 }
 
+// sem_open() maps a temporary file, links it to the name, and removes the temporary one.
+HOST_CASE(named_semaphore_is_opened_later) {
+  snprintf(bytes, sizeof bytes, "/conformance-%d", getpid());
+  const pid_t child = in_child([] {
+    for (int naps = 0; naps < 10; ++naps) nap();
+    while (sem_open(bytes, 0) == SEM_FAILED) nap();
+    sem_post(sem_open(bytes, 0));
+  });
+  sem_t* const semaphore = sem_open(bytes, O_CREAT, 0600, 0);
+  SHOW(status_of(child));
+  SHOW(sem_trywait(semaphore));
+  SHOW(sem_unlink(bytes));
+}
+
+HOST_CASE(mapping_stays_with_the_other_name_of_its_file) {
+  const int file = open("first", O_RDWR | O_CREAT, 0600);
+  SHOW(ftruncate(file, 1));
+  auto* const byte = static_cast<char*>(mmap(nullptr, 1, PROT_WRITE, MAP_SHARED, file, 0));
+  close(file);
+  SHOW(link("first", "second"));
+  SHOW(unlink("first"));
+  for (int naps = 0; naps < 10; ++naps) nap();
+  *byte = 7;
+  SHOW(*text_of("second"));
+}
+
 HOST_CASE(semop_waits_times_out_and_is_undone) {
   static const int set = semget(IPC_PRIVATE, 1, 0600);
   static sembuf take{0, -1, SEM_UNDO};

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -224,11 +225,14 @@ class Collector {
   // Cautions that begin with the same words are one. Numbers, and so nodes, do not count.
   void cautions(const Json& json, const SeedLine& line) {
     constexpr std::size_t kLettersCompared = 40;
+    std::set<std::string> shapes_of_seed;
     for (const Json& text : member(json, "notes")) {
       if (!text.is_string()) continue;
       std::string shape = text.get<std::string>();
       std::erase_if(shape, [](char c) { return c < 'a' || c > 'z'; });
-      Remark& caution = cautions_[shape.substr(0, kLettersCompared)];
+      shape = shape.substr(0, kLettersCompared);
+      if (!shapes_of_seed.insert(shape).second) continue;
+      Remark& caution = cautions_[shape];
       if (caution.seeds++ == 0 || comes_before(line, caution.first))
         caution = {text.get<std::string>(), line, caution.seeds};
     }

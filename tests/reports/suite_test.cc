@@ -207,6 +207,12 @@ TEST(Suite, SaysWhatTheFirstPassOfEachScenarioHasTested) {
                                                     "seed 0x4 of other tested: 1 restart"));
 }
 
+TEST(Suite, CountsASeedOnceIfSeveralOfItsNodesHaveTheSameCaution) {
+  const json notes = {{"notes", json::array({"n1 took no write", "n2 took no write"})}};
+  EXPECT_THAT(summarize(result_line(2, notes) + result_line(1, notes)).notes,
+              ElementsAre("n1 took no write (2 seeds, first 0x1 of default)"));
+}
+
 TEST(Suite, ResultsThatCannotBeReadAreAProblemThatNamesThem) {
   const auto result = read_suite("/nonexistent/results.jsonl");
   ASSERT_FALSE(result.ok());

@@ -298,7 +298,10 @@ void Program::run_thread(Thread& thread) {
   race->begin_turn(*this, thread);
   thread.result_after_stop.reset();
   try {
-    if (thread.on_wake) std::exchange(thread.on_wake, {})(scheduler.woken_by(thread.id));
+    auto on_wake = std::exchange(thread.on_wake, {});
+    if (on_wake) on_wake(scheduler.woken_by(thread.id));
+    // Otherwise its captures, such as the end of a named pipe, must not outlive it.
+    if (!thread.is_before_call()) on_wake = {};
     if (thread.waits_for_disk) return;
     PLUMB_ASSERT(!thread.is_in_vfork, std::to_string(thread.id));
     clock_page.publish(scheduler, wall_offset);
@@ -309,6 +312,8 @@ void Program::run_thread(Thread& thread) {
       family.set_child_action(thread.process, *action);
     if (const auto action = std::exchange(thread.new_trap_action, {}))
       threads.at(thread.process).trap_action = *action;
+    // The thread is preempted before a call that `on_wake` has announced, so that must run again.
+    if (!stop && on_wake && thread.is_before_call()) thread.on_wake = std::move(on_wake);
     if (!stop) return;
     take_records(*this);
     const int status = *stop;

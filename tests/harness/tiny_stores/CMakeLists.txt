@@ -11,5 +11,7 @@ add_executable(tiny_races races.cc)
 target_compile_features(tiny_races PRIVATE cxx_std_23)
 target_compile_options(tiny_races PRIVATE -O0)
 target_link_libraries(tiny_races PRIVATE Threads::Threads)
+add_executable(tiny_closes closes.cc)
+target_link_libraries(tiny_closes PRIVATE Threads::Threads)
 plumbline_script(races PROGRAMS $<TARGET_FILE:tiny_store> $<TARGET_FILE:tiny_races>
-  CASES Short Long)
+  $<TARGET_FILE:tiny_closes> CASES Short Long)

@@ -1,5 +1,5 @@
 """Preemption finds races that have no system call in their window, and blames no correct program:
-races_test.py PROGRAMS TINY_STORE TINY_RACES [CLASS].
+races_test.py PROGRAMS TINY_STORE TINY_RACES TINY_CLOSES [CLASS].
 
 Each race is a function of races.cc. Its correct twin is the same function without the switch."""
 
@@ -80,6 +80,11 @@ class Short(Races):
     def test_each_correct_twin_passes_a_seed(self):
         self.check_correct_twins(1)
 
+    def test_a_close_wakes_other_threads_although_it_was_preempted(self):
+        status = self.plumbline("sim", f"--run={given.tiny_closes}", "--seeds=30", "--jobs=1",
+                                "--explain=0")
+        self.assertEqual(status, 0, self.output)
+
     def test_the_race_of_a_node_is_shrunk_to_one_preemption_and_named(self):
         results = self.sim(f"--bin={given.tiny_races} node wide_race wrong", "--faults=preempt",
                            "--rate=30", "--time=1", seeds=300)
@@ -149,4 +154,4 @@ if __name__ == "__main__":
     if subprocess.run(["unshare", "-Urnm", "true"], check=False).returncode != 0:
         print("skipped: this machine forbids user namespaces")
         sys.exit(SKIPPED)
-    main("programs", "tiny_store", "tiny_races")
+    main("programs", "tiny_store", "tiny_races", "tiny_closes")

@@ -12,6 +12,8 @@ unpack_with_libraries() {
     dpkg-deb -X "$deb" "$root" | sed 's/^\.//' >"$root/var/lib/dpkg/info/$(dpkg-deb -f "$deb" Package).list"
     { dpkg-deb -f "$deb" Package Version && echo; } >>"$root/var/lib/dpkg/status"
   done
+  # Some packages leave the links with their sonames to this command.
+  [ ! -d "$root/usr/lib/x86_64-linux-gnu" ] || /sbin/ldconfig -n "$root/usr/lib/x86_64-linux-gnu"
 }
 
 # add_launcher FOLDER PROGRAM: FOLDER/path gets a script that starts it with the C library of FOLDER.

@@ -124,10 +124,9 @@ std::optional<Service::Answer> ControlSteering::refuse_without_planner(Yield& yi
   if (!jobs_.catch_up(yield, deadline))
     return Service::failure_of(make_reply(mkv::Reply::ELSEWHERE));
   if (context_.has_protocol_2()) return std::nullopt;
-  return Answer(
-      GrpcCode::kFailedPrecondition,
-      because(why::kOldProtocol,
-              "the planner begins when all members have run 0.3.0; start or upgrade them"));
+  return Answer(GrpcCode::kFailedPrecondition,
+                because(why::kOldProtocol,
+                        "the planner begins when all members support it; start or upgrade them"));
 }
 
 std::vector<const mkv::Placement*> ControlSteering::groups_of(std::uint32_t node) const {

@@ -6,10 +6,12 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
 #include <cstdlib>
+#include <optional>
 #include <string>
 #include <thread>
 #include <utility>
 
+#include "real/asio/machine_cores.h"
 #include "real/asio/tasks.h"
 #include "real/asio/worker_pool.h"
 
@@ -23,6 +25,8 @@ constexpr std::uint64_t kAnswersBeforeMove = 2;
 // For tests: with this variable, connections move whatever the load, and return now and then.
 constexpr char kAlwaysMovesVariable[] = "PLUMB_TEST_MOVES_CONNECTIONS";
 constexpr std::uint64_t kTestAnswersPerReturn = 64;
+// For a benchmark of the threads on a small machine.
+constexpr char kIgnoresIdleVariable[] = "PLUMB_TEST_IGNORES_IDLE_TIME";
 
 Duration read_cpu_clock(clockid_t clock) {
   timespec used{};
@@ -57,6 +61,7 @@ AsioConnectionThreads::AsioConnectionThreads(std::size_t count, std::shared_ptr<
       life_(std::move(life)),
       clock_(clock),
       always_moves_(std::getenv(kAlwaysMovesVariable) != nullptr),
+      ignores_idle_time_(std::getenv(kIgnoresIdleVariable) != nullptr),
       period_began_(clock.now()) {}
 
 Result<std::unique_ptr<AsioConnectionThreads>> AsioConnectionThreads::start(
@@ -127,6 +132,10 @@ void AsioConnectionThreads::end_period_if_due() {
   Duration used;
   for (ThreadNumber thread = kLoop; thread <= count(); ++thread) used = used + busy_time(thread);
   period_.cpu_time = used - std::exchange(cpu_time_before_, used);
+  // A sandbox may hide it. Then one core counts as idle, and the load alone decides.
+  const std::optional<Duration> known = ignores_idle_time_ ? std::nullopt : read_idle_time();
+  const Duration idle = known.value_or(idle_time_before_ + period_.time);
+  period_.idle_time = idle - std::exchange(idle_time_before_, idle);
   period_began_ = period_began_ + period_.time;
   load_.add(std::exchange(period_, {}));
 }

@@ -41,11 +41,13 @@ class AsioConnectionThreads final : public ConnectionThreads {
   const AsioClock& clock_;
   std::vector<std::unique_ptr<Thread>> threads_;
   const bool always_moves_;
+  const bool ignores_idle_time_;
 
   alignas(64) LoopLoad load_;
   LoopLoad::Period period_;
   Instant period_began_;
   Duration cpu_time_before_;
+  Duration idle_time_before_;
   std::uint64_t turn_ = 0;  // of the last answer
   std::uint64_t answers_ = 0;
 };

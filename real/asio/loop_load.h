@@ -7,8 +7,8 @@
 namespace plumbline::real {
 
 // Decides whether a node's connections should be on its connection threads. A handover costs each
-// request two changes of threads, which pays only if the loop is nearly busy and requests share
-// these changes. So one client never pays for it, however fast it is.
+// request two changes of threads, which pays only if the loop is nearly busy, requests share these
+// changes, and a further core is idle. So one client never pays for it, however fast it is.
 class LoopLoad {
  public:
   static constexpr Duration kPeriod = milliseconds(100);
@@ -23,7 +23,8 @@ class LoopLoad {
     }
 
     Duration time;
-    Duration cpu_time;  // of the loop and all connection threads
+    Duration cpu_time;   // of the loop and all connection threads
+    Duration idle_time;  // of all cores of the machine
     std::uint64_t answers = 0;
     std::uint64_t concurrent = 0;  // of these, with other requests under way
   };
@@ -32,10 +33,15 @@ class LoopLoad {
 
   void add(const Period& period) {
     const std::int64_t percent = period.cpu_time.ns * 100 / period.time.ns;
+    // What other threads and programs leave. It hardly depends on where the connections are.
+    const std::int64_t available = percent + period.idle_time.ns * 100 / period.time.ns;
+    const bool has_cores = available >= (is_busy_ ? 120 : 125);
     // A long answer may be two writes in one turn, so half is not enough.
     const bool is_concurrent = period.concurrent * 5 > period.answers * 3;
     // A client that waits for each answer cannot keep more than one core busy.
-    is_busy_ = (is_busy_ && percent > 100) || (is_concurrent && percent >= (is_busy_ ? 30 : 60));
+    const bool has_work =
+        (is_busy_ && percent > 100) || (is_concurrent && percent >= (is_busy_ ? 30 : 60));
+    is_busy_ = has_work && has_cores;
   }
 
  private:

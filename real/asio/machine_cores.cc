@@ -1,6 +1,7 @@
 #include "real/asio/machine_cores.h"
 
 #include <sched.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -26,6 +27,15 @@ unsigned usable_cores() {
     if (quota > 0 && period > 0) cores = std::min(cores, quota / period);
   }
   return static_cast<unsigned>(std::max<std::int64_t>(cores, 1));
+}
+
+std::optional<Duration> read_idle_time() {
+  std::ifstream times("/proc/stat");
+  std::string other;
+  std::int64_t idle = 0;
+  std::int64_t waiting_for_disk = 0;
+  if (!(times >> other >> other >> other >> other >> idle >> waiting_for_disk)) return std::nullopt;
+  return milliseconds((idle + waiting_for_disk) * 1000 / ::sysconf(_SC_CLK_TCK));
 }
 
 }  // namespace plumbline::real

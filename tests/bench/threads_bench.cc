@@ -7,6 +7,7 @@
 // that the variable FORMER_PLUMBD names. The servers take turns. Nothing is judged here.
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <functional>
 #include <list>
 #include <string>
@@ -202,6 +203,8 @@ int run(int argc, char** argv) {
     return 2;
   }
   const auto runs = [&](std::string_view part) { return argc == 1 || part == argv[1]; };
+  // On two cores, the clients would leave none for a connection thread.
+  ::setenv("PLUMB_TEST_IGNORES_IDLE_TIME", "1", 1);
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   std::printf(
       "A row has the medians of %d rounds of %g s, and in brackets plumbd divided by that row.\n"

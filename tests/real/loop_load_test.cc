@@ -6,8 +6,11 @@ namespace plumbline::real {
 namespace {
 
 // The clients take turns.
-bool is_busy_after(LoopLoad& load, int cpu_ms, std::uint64_t clients, int answers_per_turn) {
-  LoopLoad::Period period{.time = milliseconds(100), .cpu_time = milliseconds(cpu_ms)};
+bool is_busy_after(LoopLoad& load, int cpu_ms, std::uint64_t clients, int answers_per_turn,
+                   int idle_ms = 200) {
+  LoopLoad::Period period{.time = milliseconds(100),
+                          .cpu_time = milliseconds(cpu_ms),
+                          .idle_time = milliseconds(idle_ms)};
   for (int i = 0; i < 1'200; ++i) period.add_answer(i % answers_per_turn == 0, clients);
   load.add(period);
   return load.is_busy();
@@ -34,6 +37,14 @@ TEST(LoopLoad, OneConnectionWithManyCallsLeavesABusyLoop) {
   LoopLoad load;
   EXPECT_TRUE(is_busy_after(load, 80, 1, 20));
   EXPECT_TRUE(is_busy_after(load, 150, 1, 1)) << "the thread keeps up, so batches are short";
+}
+
+TEST(LoopLoad, ConnectionsLeaveABusyLoopOnlyWhileThereIsACoreForThem) {
+  LoopLoad load;
+  EXPECT_FALSE(is_busy_after(load, 95, 100, 40, 10)) << "the clients have the other core";
+  EXPECT_TRUE(is_busy_after(load, 95, 100, 40, 90));
+  EXPECT_TRUE(is_busy_after(load, 190, 100, 40, 0)) << "the thread uses that core";
+  EXPECT_FALSE(is_busy_after(load, 105, 100, 40, 0)) << "another program has taken it";
 }
 
 TEST(LoopLoad, ConnectionsReturnWhenOneClientOrLittleLoadIsLeft) {

@@ -66,6 +66,9 @@ class HeldSpace::GrowingFile final : public File {
   Result<std::size_t> read(Yield& yield, std::uint64_t offset, std::span<char> into) override {
     return file_->read(yield, offset, into);
   }
+  bool read_cached(std::uint64_t offset, std::span<char> into) override {
+    return file_->read_cached(offset, into);
+  }
   Status write(Yield& yield, std::uint64_t offset, BytesView bytes) override {
     return space_.with_space(yield, bytes.size(),
                              [&] { return file_->write(yield, offset, bytes); });

@@ -57,6 +57,9 @@ class Snapshot : public Reader {
   // About the space that the keys from `from` on and before `to` take. It reads no records from the
   // disk, and counts replaced ones too.
   virtual std::uint64_t estimate_bytes(BytesView /*from*/, BytesView /*to*/) const { return 0; }
+  // As get(), but for the event loop: it takes blocks only from memory, which includes the page
+  // cache. It leaves status() as it is. Nothing: call get().
+  virtual std::optional<Bytes> get_cached(BytesView /*key*/) const { return std::nullopt; }
   // Soon after the cancellation, reads find nothing more, and status() is abandoned().
   virtual void stop_on(const Cancellation& /*cancellation*/) {}
 };

@@ -33,6 +33,9 @@ std::string clean(std::string_view path) {
   return result;
 }
 
+// Snapshot::get_cached() sets a timeout, and no other reader does.
+bool may_wait(const IOOptions& options) { return options.timeout.count() == 0; }
+
 // Reads as RocksDB wants it: into `scratch`, with `result` a view of what was read.
 IOStatus read_into(File& file, std::uint64_t offset, std::size_t size, Slice* result,
                    char* scratch) {
@@ -63,9 +66,12 @@ class ReadableFile final : public rocksdb::FSRandomAccessFile {
   ReadableFile(std::unique_ptr<File> file, OpenTables count)
       : file_(std::move(file)), count_(std::move(count)) {}
 
-  IOStatus Read(std::uint64_t offset, std::size_t size, const IOOptions&, Slice* result,
+  IOStatus Read(std::uint64_t offset, std::size_t size, const IOOptions& options, Slice* result,
                 char* scratch, IODebugContext*) const override {
-    return read_into(*file_, offset, size, result, scratch);
+    if (may_wait(options)) return read_into(*file_, offset, size, result, scratch);
+    if (!file_->read_cached(offset, {scratch, size})) return IOStatus::TimedOut();
+    *result = Slice(scratch, size);
+    return IOStatus::OK();
   }
 
  private:
@@ -78,8 +84,9 @@ class ClosedFile final : public rocksdb::FSRandomAccessFile {
  public:
   ClosedFile(Disk& disk, std::string path) : disk_(disk), path_(std::move(path)) {}
 
-  IOStatus Read(std::uint64_t offset, std::size_t size, const IOOptions&, Slice* result,
+  IOStatus Read(std::uint64_t offset, std::size_t size, const IOOptions& options, Slice* result,
                 char* scratch, IODebugContext*) const override {
+    if (!may_wait(options)) return IOStatus::TimedOut();
     const auto file = disk_.open(at_once(), path_, OpenMode::kRead);
     return file ? read_into(**file, offset, size, result, scratch) : io_status_of(file.error());
   }

@@ -121,6 +121,12 @@ class RocksSnapshot final : public Snapshot {
   }
 
   std::optional<Bytes> get(BytesView key) const override { return reads_->value_of(key); }
+  std::optional<Bytes> get_cached(BytesView key) const override {
+    Reads once{reads_->database, reads_->options};
+    once.layers = reads_->layers;
+    once.options.io_timeout = decltype(once.options.io_timeout)(1);  // see file_system.cc
+    return once.value_of(key);
+  }
   std::unique_ptr<Cursor> cursor() const override { return cursor_before({}); }
   std::unique_ptr<Cursor> cursor_in_group() const override {
     return make_cursor(reads_, Within::kGroup);

@@ -21,6 +21,8 @@ class File {
   // Fills `into` with the bytes from `offset` on. Returns their number, which is smaller only at
   // the end of the file. Errors: kIo. A disk may also return damaged bytes without an error.
   virtual Result<std::size_t> read(Yield& yield, std::uint64_t offset, std::span<char> into) = 0;
+  // Fills `into` without waiting, if the system has these bytes in memory. False: call read().
+  virtual bool read_cached(std::uint64_t /*offset*/, std::span<char> /*into*/) { return false; }
   // Reads see the bytes at once, but only sync() makes them durable. Writing after the end makes
   // the file longer; bytes between the old end and `offset` are zero.
   virtual Status write(Yield& yield, std::uint64_t offset, BytesView bytes) = 0;

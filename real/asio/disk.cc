@@ -61,9 +61,12 @@ class AsioFile : public File {
     if (!calls_->alive()) return Errc::kCrashed;
     if (yield.can_suspend()) {
       calls_->give_way(yield);
-      if (const auto cached = read_cached(*file_, offset, into)) return *cached;
+      if (read_cached(offset, into)) return into.size();
     }
     return calls_->run(yield, [&] { return read_at(*file_, offset, into); });
+  }
+  bool read_cached(std::uint64_t offset, std::span<char> into) override {
+    return calls_->alive() && read_from_cache(*file_, offset, into);
   }
   Status write(Yield& yield, std::uint64_t offset, BytesView bytes) override {
     if (is_log(yield)) unsynced_bytes_ += bytes.size();

@@ -60,12 +60,10 @@ Result<std::size_t> read_at(const Descriptor& file, std::uint64_t offset, std::s
   return done;
 }
 
-std::optional<std::size_t> read_cached(const Descriptor& file, std::uint64_t offset,
-                                       std::span<char> into) {
+bool read_from_cache(const Descriptor& file, std::uint64_t offset, std::span<char> into) {
   const iovec all{into.data(), into.size()};
   const ssize_t got = ::preadv2(file.number(), &all, 1, static_cast<off_t>(offset), RWF_NOWAIT);
-  if (got < 0 || static_cast<std::size_t>(got) != into.size()) return std::nullopt;
-  return into.size();
+  return got >= 0 && static_cast<std::size_t>(got) == into.size();
 }
 
 Status write_at(const Descriptor& file, std::uint64_t offset, BytesView bytes) {

@@ -34,9 +34,8 @@ Result<std::unique_ptr<Descriptor>> open_plain(const std::string& name, int flag
 // The calls of the kernel, each repeated until it has done all or failed. None retries a failed
 // sync.
 Result<std::size_t> read_at(const Descriptor& file, std::uint64_t offset, std::span<char> into);
-// The same, but nothing when the device would have to be asked.
-std::optional<std::size_t> read_cached(const Descriptor& file, std::uint64_t offset,
-                                       std::span<char> into);
+// Fills all of `into`. False: the device would have to be asked, or the file is shorter.
+bool read_from_cache(const Descriptor& file, std::uint64_t offset, std::span<char> into);
 Status write_at(const Descriptor& file, std::uint64_t offset, BytesView bytes);
 // The first write to an allocated block makes the next sync store that the block is in use, which
 // doubles its time. This does that for many blocks at once, if all from there on are unused. The

@@ -95,6 +95,12 @@ class Meters::MeteredFile final : public File {
     if (size) files_.read_bytes += *size;
     return size;
   }
+  bool read_cached(std::uint64_t offset, std::span<char> into) override {
+    if (!inner_->read_cached(offset, into)) return false;
+    const std::lock_guard lock(files_.mutex);
+    files_.read_bytes += into.size();
+    return true;
+  }
   Status write(Yield& yield, std::uint64_t offset, BytesView bytes) override {
     Status written = inner_->write(yield, offset, bytes);
     const std::lock_guard lock(files_.mutex);

@@ -71,6 +71,18 @@ struct DiskMachine::Get {
       answer = status.error();
       return;
     }
+    make_answer(present);
+  }
+
+  bool read_cached(const storage::Snapshot& from, const mvcc::Store& present) {
+    std::optional<Bytes> value = newest.key.empty() ? std::nullopt : from.get_cached(newest.key);
+    if (!value) return false;
+    newest.value = std::move(*value);
+    make_answer(present);
+    return true;
+  }
+
+  void make_answer(const mvcc::Store& present) {
     answer = answer_with({newest.key, newest.value}, present, request);
     // Only the answer has room in the node's budget.
     if (newest.value.size() > HotValues::kRecordBytesMax) Bytes().swap(newest.value);
@@ -81,6 +93,7 @@ struct DiskMachine::Get {
   Answered done;
   KnownRecord newest;  // without a key while the head is unknown
   Result<machine::Answer> answer = Errc::kCrashed;
+  bool has_missed_blocks = false;
 };
 
 // Gets that arrive together share a snapshot, a task and a change of threads.
@@ -105,6 +118,7 @@ void DiskMachine::read_key(Bytes key, BytesView request, Answered done) {
     const auto memory = engine_->snapshot(storage::ReadFrom::kMemory);
     one.read(*memory, *store_);
     if (!memory->missed()) return finish(one, committed_);
+    one.has_missed_blocks = true;
   }
   if (visit == nullptr || visit->gets.size() == kGetsPerVisit) next_visit_ = visit = begin_visit();
   visit->gets.push_back(std::move(one));
@@ -117,9 +131,14 @@ std::shared_ptr<DiskMachine::Visit> DiskMachine::begin_visit() {
     marks::may_stall(yield, "etcd.gets_collected");
     if (next_visit_.lock() == visit) next_visit_.reset();
     if (visit->gets.size() > 1) world_.trace.reached(kSharedVisit);
-    world_.workers.run_for_client(yield, ClientWork::kShort, {}, [&] {
-      for (Get& one : visit->gets) one.read(*visit->snapshot, visit->present);
-    });
+    // For a single get, the two changes of threads take longer than a read from the page cache.
+    Get& first = visit->gets.front();
+    const bool is_alone = visit->gets.size() == 1 && first.has_missed_blocks;
+    if (!is_alone || !first.read_cached(*visit->snapshot, visit->present)) {
+      world_.workers.run_for_client(yield, ClientWork::kShort, {}, [&] {
+        for (Get& one : visit->gets) one.read(*visit->snapshot, visit->present);
+      });
+    }
     for (Get& one : visit->gets) finish(one, visit->present.revision());
   });
   return visit;

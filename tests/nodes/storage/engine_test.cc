@@ -66,6 +66,25 @@ TEST(Engine, ASnapshotFromMemoryReportsWhatItMisses) {
   }));
 }
 
+// The simulated disk has no page cache to read from.
+TEST(Engine, ACachedGetThatMissesLeavesTheSnapshotUsable) {
+  OneEngine one;
+  EXPECT_TRUE(one.run([](Yield& yield, World& world) {
+    const auto engine = Engine::open(yield, world, "kv", kSmall);
+    if (!expect_ok(engine)) return;
+    for (const char* value : {"old", "new"}) {
+      (*engine)->put("a", value);
+      expect_ok((*engine)->commit(yield));
+      expect_ok((*engine)->flush(yield));
+      const auto snapshot = (*engine)->snapshot(ReadFrom::kDisk);
+      expect_eq(snapshot->get_cached("a"), Found());
+      expect_eq(snapshot->get("a"), Found(value));
+      expect_eq(snapshot->get_cached("a"), Found(value));
+      expect_ok(snapshot->status());
+    }
+  }));
+}
+
 // What `call` reads at first is not in memory: it finds nothing, and its writes must not stay,
 // neither those before that read nor those after it.
 TEST(Engine, AnAttemptThatMissesSomethingIsRepeated) {

@@ -34,6 +34,23 @@ TEST_F(RealEngine, KeepsWhatWasFlushedAndLoadsImages) {
   });
 }
 
+// Some file systems cannot read without waiting.
+TEST_F(RealEngine, ACachedGetReadsATableFromThePageCache) {
+  in_fiber(*world_, [&](Yield& yield) {
+    const auto engine = open(yield);
+    engine->put("a", "1");
+    ASSERT_TRUE(engine->commit(yield).ok());
+    ASSERT_TRUE(engine->flush(yield).ok());
+    const auto file = world_->world().disk.open(yield, "probe", OpenMode::kCreate);
+    ASSERT_TRUE(file.ok() && (*file)->write(yield, 0, "x").ok());
+    char byte = 0;
+    const bool has_cache = (*file)->read_cached(0, {&byte, 1});
+    EXPECT_EQ(engine->snapshot(ReadFrom::kMemory)->get("a"), std::nullopt);
+    EXPECT_EQ(engine->snapshot(ReadFrom::kDisk)->get_cached("a"),
+              has_cache ? std::optional<Bytes>("1") : std::nullopt);
+  });
+}
+
 // Reads on a worker, with commits, flushes and compactions at the same time.
 TEST_F(RealEngine, SnapshotsAreReadBesideCommits) {
   in_fiber(*world_, [&](Yield& yield) {

@@ -135,12 +135,16 @@ std::uint64_t Headroom::room_for(Demand demand) {
   return without(all, demand == Demand::kCleanup ? std::min(half, mark / 8) : 0);
 }
 
+bool Headroom::is_tight() const { return log_.is_full() || log_.has_full_peer(); }
+
+bool Headroom::has_plenty() const {
+  if (!log_.space().knows_free_space() && reports_.empty()) return true;
+  return !is_tight() && is_measured_within(kMeasureIdleEvery) &&
+         room() / kPlentyPerState > group_.state().bytes() + log_.space().mark();
+}
+
 Demand Headroom::demand_of(BytesView command) const {
-  if (!log_.space().knows_free_space() && reports_.empty()) return Demand::kNone;
-  const bool is_tight = log_.is_full() || log_.has_full_peer();
-  const bool has_plenty = !is_tight && is_measured_within(kMeasureIdleEvery) &&
-                          room() / kPlentyPerState > group_.state().bytes() + log_.space().mark();
-  return has_plenty ? Demand::kNone : group_.state().scale()->demand_of(command, is_tight);
+  return has_plenty() ? Demand::kNone : group_.state().scale()->demand_of(command, is_tight());
 }
 
 // It leads this term, and has applied the entries of earlier ones, whose weights it does not know.

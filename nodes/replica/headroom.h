@@ -35,6 +35,8 @@ class Headroom {
   // Each other member has reported its room, which release 0.6.0 does not.
   bool have_all_reported() const;
 
+  // No command needs a call of admit(). It asks the storage engine. REQUIRES: this replica leads.
+  bool has_plenty() const;
   // kNone: the command needs no call of admit(). REQUIRES: this replica leads.
   machine::Demand demand_of(BytesView command) const;
   // kDone: the command fits, and counts as the next entry of the log. So the caller proposes it
@@ -52,6 +54,7 @@ class Headroom {
     std::uint64_t sum = 0;
   };
 
+  bool is_tight() const;
   bool is_current(Term term) const;
   bool is_measured_within(Duration age) const;
   void measure(Yield& yield);

@@ -166,13 +166,14 @@ Reply Requests::no_space() {
 
 void Requests::propose(std::vector<Proposal> commands) {
   std::vector<Proposal> admitted;
+  bool has_plenty = false;  // once it is true, it holds for the rest of these commands
   for (Proposal& proposal : commands) {
     const std::size_t before = admitted.size();
     admit(std::move(proposal), admitted);
-    if (admitted.size() == before || !has_scale() ||
-        headroom_->demand_of(admitted.back().command.view()) == machine::Demand::kNone) {
-      continue;
-    }
+    if (admitted.size() == before || !has_scale()) continue;
+    has_plenty = has_plenty || headroom_->has_plenty();
+    if (has_plenty) continue;
+    if (headroom_->demand_of(admitted.back().command.view()) == machine::Demand::kNone) continue;
     to_weigh_.emplace_back(core().term(), std::move(admitted.back()));
     admitted.pop_back();
     if (!std::exchange(is_weighing_, true))

@@ -144,7 +144,7 @@ bool Headroom::has_plenty() const {
 }
 
 Demand Headroom::demand_of(BytesView command) const {
-  return has_plenty() ? Demand::kNone : group_.state().scale()->demand_of(command, is_tight());
+  return group_.state().scale()->demand_of(command, is_tight());
 }
 
 // It leads this term, and has applied the entries of earlier ones, whose weights it does not know.

@@ -37,7 +37,7 @@ class Headroom {
 
   // No command needs a call of admit(). It asks the storage engine. REQUIRES: this replica leads.
   bool has_plenty() const;
-  // kNone: the command needs no call of admit(). REQUIRES: this replica leads.
+  // Without plenty of room. kNone: the command still needs no call of admit().
   machine::Demand demand_of(BytesView command) const;
   // kDone: the command fits, and counts as the next entry of the log. So the caller proposes it
   // before it suspends. Otherwise kNoSpace with advice, or kNotLeader.

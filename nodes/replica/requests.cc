@@ -1,6 +1,7 @@
 #include "nodes/replica/requests.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "nodes/raft/describe.h"
@@ -166,13 +167,13 @@ Reply Requests::no_space() {
 
 void Requests::propose(std::vector<Proposal> commands) {
   std::vector<Proposal> admitted;
-  bool has_plenty = false;  // once it is true, it holds for the rest of these commands
+  std::optional<bool> has_plenty;  // the same for all these commands
   for (Proposal& proposal : commands) {
     const std::size_t before = admitted.size();
     admit(std::move(proposal), admitted);
     if (admitted.size() == before || !has_scale()) continue;
-    has_plenty = has_plenty || headroom_->has_plenty();
-    if (has_plenty) continue;
+    if (!has_plenty) has_plenty = headroom_->has_plenty();
+    if (*has_plenty) continue;
     if (headroom_->demand_of(admitted.back().command.view()) == machine::Demand::kNone) continue;
     to_weigh_.emplace_back(core().term(), std::move(admitted.back()));
     admitted.pop_back();
@@ -203,7 +204,7 @@ void Requests::weigh_waiting(Yield& yield) {
 Reply Requests::weigh(Yield& yield, BytesView command) {
   if (core().leading() == nullptr) return not_leader();
   // admit() refuses all commands of an exhausted leader.
-  if (!has_scale() || !takes_deletes()) return {};
+  if (!has_scale() || !takes_deletes() || headroom_->has_plenty()) return {};
   const machine::Demand demand = headroom_->demand_of(command);
   if (demand == machine::Demand::kNone) return {};
   Reply reply = headroom_->admit(yield, command, demand);

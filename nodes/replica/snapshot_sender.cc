@@ -28,9 +28,10 @@ SnapshotSender::SnapshotSender(const SnapshotSendOptions& options, std::uint64_t
   PLUMB_ASSERT(options.window_chunks > 0);
 }
 
+// If a whole window was repeated in vain, the link may be slow rather than lossy.
 bool SnapshotSender::window_is_full() const {
-  const std::uint64_t window = std::uint64_t{options_.window_chunks} * options_.chunk_bytes;
-  return next_ >= std::min(bytes_, acknowledged_ + window);
+  const std::uint64_t chunks = repeats_ < options_.window_chunks ? options_.window_chunks : 1;
+  return next_ >= std::min(bytes_, acknowledged_ + chunks * options_.chunk_bytes);
 }
 
 std::optional<SnapshotSender::Piece> SnapshotSender::next(Instant now) {
@@ -39,7 +40,9 @@ std::optional<SnapshotSender::Piece> SnapshotSender::next(Instant now) {
   const Piece piece{
       .offset = next_,
       .bytes = static_cast<std::uint32_t>(std::min<std::uint64_t>(rest, options_.chunk_bytes))};
-  if (!timed_ && next_ >= repeated_to_.value_or(0)) timed_.emplace(next_ + piece.bytes, now);
+  const bool is_repeat = next_ < repeated_to_.value_or(0);
+  if (is_repeat) ++repeats_;
+  if (!timed_ && !is_repeat) timed_.emplace(next_ + piece.bytes, now);
   next_ += piece.bytes;
   quiet_since_ = now;
   if (options_.bytes_per_second > 0) {
@@ -50,6 +53,7 @@ std::optional<SnapshotSender::Piece> SnapshotSender::next(Instant now) {
 }
 
 void SnapshotSender::acknowledged(const SnapshotAck& ack, Instant now) {
+  if (ack.transfer != transfer_) quiet_since_ = progress_at_ = now;
   if (ack.transfer != transfer_ || state_ != State::kSending || ack.received > bytes_) return;
   if (ack.verdict == SnapshotVerdict::kDone) state_ = State::kDone;
   if (ack.verdict == SnapshotVerdict::kRefused) state_ = State::kRefused;
@@ -64,11 +68,15 @@ void SnapshotSender::acknowledged(const SnapshotAck& ack, Instant now) {
     standing_still_ = 0;
     went_back_ = false;
     progress_at_ = now;
+    repeats_unanswered_ += std::exchange(repeats_, 0);
   } else if (ack.received == bytes_) {
     progress_at_ = now;  // it has everything, and is making it durable
   } else if (ack.received == acknowledged_ && ack.received <= repeated_to_) {
     // Chunks that were repeated needlessly get this answer. Going back for it would repeat the next
     // window too, and so all that follow (RFC 6582 has the same rule for TCP).
+    if (repeats_unanswered_ == 0) return;
+    --repeats_unanswered_;
+    progress_at_ = now;
   } else if (!went_back_ && ++standing_still_ >= kStandingStillMax) {
     // A receiver that was restarted knows less than it did.
     go_back(ack.received);
@@ -77,7 +85,8 @@ void SnapshotSender::acknowledged(const SnapshotAck& ack, Instant now) {
 }
 
 void SnapshotSender::go_back(std::uint64_t to) {
-  repeated_to_ = next_;
+  repeated_to_ = std::max(repeated_to_.value_or(0), next_);
+  if (to < acknowledged_) repeats_ = 0;
   timed_.reset();
   acknowledged_ = to;
   next_ = to;

@@ -27,6 +27,9 @@ struct SnapshotSendOptions {
 //
 // Chunks may be lost, doubled and overtake each other. The receiver takes them in order only and
 // answers each with where to go on, so a gap shows as answers that stay the same.
+//
+// Repeated chunks, and those of an earlier transfer, may fill the queue of a narrow link. Their
+// answers count as progress. Otherwise each transfer would fail behind the chunks of the last one.
 class SnapshotSender {
  public:
   enum class State { kSending, kDone, kRefused, kGaveUp };
@@ -42,7 +45,7 @@ class SnapshotSender {
   // The next piece to send now; nothing when the window is full, when the throttle holds it back or
   // when all is under way.
   std::optional<Piece> next(Instant now);
-  // Answers to other transfers are ignored.
+  // An answer to another transfer shows only that the link delivers.
   void acknowledged(const SnapshotAck& ack, Instant now);
   // Goes back, or gives up, when it is time.
   void look_at_clock(Instant now);
@@ -70,6 +73,9 @@ class SnapshotSender {
   // again, so a second time is for the clock: else each answer would bring forth several.
   bool went_back_ = false;
   std::optional<std::uint64_t> repeated_to_;  // how far it had sent when it last went back
+  std::uint64_t repeats_ = 0;                 // chunks, since the last progress
+  // Those before it. This bounds the patience with a receiver that answers and gets no further.
+  std::uint64_t repeats_unanswered_ = 0;
   Duration retry_;
   // The end of a chunk that was sent only once, and when.
   std::optional<std::pair<std::uint64_t, Instant>> timed_;

@@ -109,8 +109,10 @@ std::string RepairCheck::describe_link(NodeId node) const {
 
 void RepairCheck::check_end(NodeId node, const Episode& episode) {
   const std::uint64_t gain = episode.bandwidth - entry_bytes_;
-  const Duration limit = kTimeBesideTransfer + episode.backlog +
-                         milliseconds(static_cast<std::int64_t>(episode.bytes * 1'000 / gain));
+  // The writes go on while the link empties its queue.
+  const auto queue_ms = static_cast<std::uint64_t>(episode.backlog.ns / milliseconds(1).ns);
+  const std::uint64_t ms = (queue_ms * episode.bandwidth + episode.bytes * 1'000) / gain;
+  const Duration limit = kTimeBesideTransfer + milliseconds(static_cast<std::int64_t>(ms));
   if (cluster_.now() <= episode.since + limit) return;
   recorder_.object("repair-ends", "a member does not catch up under steady writes: " +
                                       describe_link(node) + "; it needed at most " +

@@ -5,7 +5,9 @@
 #include <rapidcheck/gtest.h>
 
 #include <deque>
+#include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "nodes/replica/snapshot_receiver.h"
@@ -88,7 +90,9 @@ TEST(SnapshotSender, GoesBackWhenAnswersStandStillOrStayAway) {
   EXPECT_EQ(offsets_sent(sender, kStart), (Offsets{10, 20, 30}));
   EXPECT_EQ(sender.next_deadline(), kStart + kOptions.retry);
   sender.look_at_clock(kStart + kOptions.retry);
-  EXPECT_EQ(offsets_sent(sender, kStart + kOptions.retry), (Offsets{10, 20, 30}));
+  EXPECT_EQ(offsets_sent(sender, kStart + kOptions.retry), Offsets{10}) << "no second window";
+  sender.acknowledged(ack(20), kStart + kOptions.retry);
+  EXPECT_EQ(offsets_sent(sender, kStart + kOptions.retry), (Offsets{20, 30, 40}));
 }
 
 TEST(SnapshotSender, BeginsAgainForAReceiverThatWasRestarted) {
@@ -126,7 +130,7 @@ TEST(SnapshotSender, AnswersToRepeatsBringForthNoFurtherRepeats) {
   EXPECT_EQ(sent, 6U);
   // The clock goes on asking.
   sender.look_at_clock(kStart + kOptions.retry);
-  EXPECT_EQ(offsets_sent(sender, kStart + kOptions.retry), (Offsets{0, 10, 20}));
+  EXPECT_EQ(offsets_sent(sender, kStart + kOptions.retry), Offsets{0});
 }
 
 TEST(SnapshotSender, OneLateAnswerCostsOneWindow) {
@@ -161,6 +165,34 @@ TEST(SnapshotSender, ANarrowLinkCarriesFewPiecesTwice) {
     sender.acknowledged(ack(received), now);
   }
   EXPECT_LE(link.size(), 115U);
+}
+
+// The link loses nothing, but has a queue at first. A transfer that is given up leaves its pieces
+// there, and the next one has a later snapshot.
+TEST(SnapshotSender, OneTransferEndsBehindAnyQueue) {
+  constexpr SnapshotSendOptions kSmall{.chunk_bytes = 10};
+  for (const int piece_ms : {50, 260, 500, 1000}) {
+    for (int queue_seconds = 0; queue_seconds <= 30; ++queue_seconds) {
+      std::uint64_t transfer = 1;
+      SnapshotSender sender(kSmall, transfer, 300, kStart);
+      std::deque<std::pair<std::uint64_t, std::uint64_t>> link;
+      std::map<std::uint64_t, std::uint64_t> received;
+      Instant arrives_at = kStart + seconds(queue_seconds);
+      for (Instant now = kStart; received[transfer] < 300; now = now + milliseconds(10)) {
+        ASSERT_LT(now, kStart + seconds(600)) << piece_ms << " ms, " << queue_seconds << " s";
+        sender.look_at_clock(now);
+        if (sender.state() == State::kGaveUp) sender = SnapshotSender(kSmall, ++transfer, 300, now);
+        for (const std::uint64_t at : offsets_sent(sender, now)) link.emplace_back(transfer, at);
+        if (now < arrives_at || link.empty()) continue;
+        arrives_at = now + milliseconds(piece_ms);
+        const auto [of, offset] = link.front();
+        link.pop_front();
+        if (offset == received[of]) received[of] += 10;
+        sender.acknowledged({.transfer = of, .received = received[of]}, now);
+      }
+      EXPECT_LE(transfer, 1U + queue_seconds / 5) << "none is given up once the link delivers";
+    }
+  }
 }
 
 TEST(SnapshotSender, GivesUpWithoutProgress) {

@@ -59,8 +59,8 @@ void add_crash(CLI::App& app, Program& program) {
       ->capture_default_str();
   command
       ->add_option(all_names_of("--time"), given->seconds,
-                   "simulated seconds after which a command counts as hung; with --server, those "
-                   "for which the clients work (default: 1)")
+                   "simulated seconds for which the clients of --server work (1 if not given); "
+                   "without --server, those after which a command counts as hung")
       ->check(CLI::Range(1, 86'400))
       ->capture_default_str();
   const auto of_server = add_crashed_server_options(*command);

@@ -62,7 +62,7 @@ int main(int argc, char** argv) {
     });
   };
   program.add_subject_options = add_subject_options;
-  CLI::App app{"Tests the Plumbline store: simulates clusters with faults and checks the results.",
+  CLI::App app{"Tests your programs, or its own stores, in a simulator with seeded faults.",
                "plumbline"};
   for (const auto add :
        {add_sim,         add_crash,   add_replay, add_shrink,    add_why,    add_retest,

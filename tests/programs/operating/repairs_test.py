@@ -56,14 +56,16 @@ class Store(Cluster):
         for key in map("key{}".format, range(megabytes * MB // SIZE)):
             until(lambda key=key: writers.put(key, value_of(key, SIZE).decode()) == DONE)
 
-    def writing(self, writers, share):
-        """Overwrites eight keys, with this share of what the link carries."""
+    def writing(self, writers, share, size=SIZE):
+        """Overwrites eight keys, with this share of what the link carries. A repair would compress
+        equal values to nothing."""
         carried, numbers = self.link.carried, []
 
         def write():
-            if len(numbers) * SIZE < share * (self.link.carried - carried):
+            if len(numbers) * size < share * (self.link.carried - carried):
                 numbers.append(len(numbers))
-                writers.put(f"hot{numbers[-1] % 8}", "v" * SIZE, WRITE_SECONDS)
+                value = value_of(numbers[-1], size).decode()
+                writers.put(f"hot{numbers[-1] % 8}", value, WRITE_SECONDS)
 
         return in_background(write, pause=0.002)
 
@@ -136,7 +138,7 @@ class CatchingUp(OfEachStore):
             writers = store.lead_at_first()
             store.fill(writers, 2)
             store.link.rate = MB / 4
-            with store.writing(writers, 16):
+            with store.writing(writers, 16, 4 * SIZE):
                 store[3].launch()
                 until(lambda: store.member(3).get("repair_attempts"))
                 self.assertIn("its repair has begun again", store.ctl("status", text=True).stdout)

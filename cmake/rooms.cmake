@@ -45,6 +45,8 @@ if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   plumbline_private_options(-Wno-subobject-linkage)
 endif()
 target_compile_definitions(plumbline_flags INTERFACE PLUMBLINE_VERSION="${PROJECT_VERSION}")
+# Replays and campaigns tell builds apart by it, and not each compiler asks for it.
+target_link_options(plumbline_flags INTERFACE LINKER:--build-id)
 # PLUMB_ASSERT and the invariants stay on in every build; only the standard's assert() goes with NDEBUG.
 if(PLUMBLINE_SANITIZE)
   # Checks of each access that are left out take a third of the build. The address sanitizer reports

@@ -32,7 +32,7 @@ function(_plumbline_add_targets)
   add_library(plumbline::testbed INTERFACE IMPORTED)
   target_link_libraries(plumbline::testbed INTERFACE plumbline::checker)
   target_sources(plumbline::testbed INTERFACE ${tripwire})
-  target_link_options(plumbline::testbed INTERFACE -rdynamic)
+  target_link_options(plumbline::testbed INTERFACE -rdynamic LINKER:--build-id)
   target_compile_options(plumbline::testbed INTERFACE -fstack-clash-protection)
 endfunction()
 

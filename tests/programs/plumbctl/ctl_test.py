@@ -162,6 +162,10 @@ class Programs(unittest.TestCase):
                                     capture_output=True, text=True, check=True)
             self.assertRegex(result.stdout, rf"^{name} \d+\.\d+\.\d+")
 
+    def test_the_version_of_the_testbed_tells_builds_apart(self):
+        text = subprocess.check_output([given.programs / "plumbline", "--version"], text=True)
+        self.assertRegex(text, r" [0-9a-f]{12}$")
+
 
 class Servers(WithStore):
     def test_one_reachable_server_of_the_list_is_enough(self):

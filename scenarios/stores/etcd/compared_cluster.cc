@@ -9,6 +9,7 @@
 #include "nodes/etcd/state/engine_backend.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/storage/states.h"
+#include "scenarios/spec/scenario_file.h"
 #include "scenarios/stores/etcd/workloads/snapshots_workload.h"
 #include "scenarios/stores/etcd/workloads/workloads.h"
 #include "scenarios/stores/raft/replica_of.h"
@@ -57,9 +58,11 @@ etcd::MaintenanceOptions maintenance_of(const Scenario& scenario) {
 }
 
 std::unique_ptr<Node> ComparedCluster::make_node(World& world) {
-  const bool is_late = now() >= TrueTime() + milliseconds(scenario().duration_ms / 2);
+  // As any fault, it spares the restarts of the final checks.
+  const bool is_due = now() >= TrueTime() + milliseconds(scenario().duration_ms / 2) &&
+                      now() <= TrueTime() + faults_end(scenario());
   const bool may_forge = scenario().option("forgery") != 0 && scenario().option("engine") != 0;
-  if (may_forge && is_late && world.self == kForgedNode && !is_forged_ &&
+  if (may_forge && is_due && world.self == kForgedNode && !is_forged_ &&
       !has_loaded_state(simulation().disk(kForgedNode))) {
     // The faults of the disk are for the node, and not for the forger.
     const sim::DiskFaults faults = simulation().disk_faults(kForgedNode);

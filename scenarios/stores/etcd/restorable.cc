@@ -22,16 +22,16 @@ namespace pb = etcdserverpb;
 class StoreReader {
  public:
   StoreReader(Yield& yield, World& world, const Address& server)
-      : yield_(yield), client_(world, server), options_{world.clock.now() + seconds(10)} {
+      : yield_(yield), world_(world), client_(world, server) {
     pb::AuthenticateRequest request;
     request.set_name("root");
     request.set_password(kRootPassword);
     const std::string token = ask<pb::AuthenticateResponse>("Auth/Authenticate", request).token();
-    if (!token.empty()) options_.metadata = {{"token", token}};
+    if (!token.empty()) metadata_ = {{"token", token}};
     has_all_ = true;
   }
 
-  std::optional<Bytes> save() { return read_snapshot(yield_, client_, options_); }
+  std::optional<Bytes> save() { return read_snapshot(yield_, client_, options()); }
 
   std::optional<BackedUp> read_values() {
     BackedUp found;
@@ -53,10 +53,13 @@ class StoreReader {
   }
 
  private:
+  // Each call has its own deadline, because a store may have hundreds of leases.
+  http2::CallOptions options() const { return {world_.clock.now() + seconds(10), metadata_}; }
+
   template <class Response>
   Response ask(const std::string& method, const google::protobuf::MessageLite& request) {
     const http2::Reply reply =
-        client_.call(yield_, "/etcdserverpb." + method, request.SerializeAsString(), options_);
+        client_.call(yield_, "/etcdserverpb." + method, request.SerializeAsString(), options());
     Response response;
     has_all_ = response.ParseFromString(reply.message) && reply.status.ok() && has_all_;
     return response;
@@ -67,7 +70,7 @@ class StoreReader {
     pb::RangeRequest all;
     all.set_key(Bytes(1, '\0'));
     all.set_range_end(all.key());
-    http2::ClientCall call = client_.begin(yield_, "/etcdserverpb.KV/RangeStream", options_);
+    http2::ClientCall call = client_.begin(yield_, "/etcdserverpb.KV/RangeStream", options());
     call.write(yield_, all.SerializeAsString());
     call.finish_writing();
     pb::RangeStreamResponse whole;
@@ -92,7 +95,7 @@ class StoreReader {
   }
 
   Bytes describe_accounts() {
-    Bytes text = options_.metadata.empty() ? "accounts are off\n" : "root can sign in\n";
+    Bytes text = metadata_.empty() ? "accounts are off\n" : "root can sign in\n";
     const auto users = ask<pb::AuthUserListResponse>("Auth/UserList", pb::AuthUserListRequest());
     for (const std::string& name : users.users()) {
       pb::AuthUserGetRequest request;
@@ -113,8 +116,9 @@ class StoreReader {
   }
 
   Yield& yield_;
+  World& world_;
   http2::Client client_;
-  http2::CallOptions options_;
+  http2::Metadata metadata_;
   bool has_all_ = true;
 };
 

@@ -139,7 +139,8 @@ Status Log::flush(Yield& yield) {
   if (failed_) return *failed_;
   if (records_buffered_ == 0 && !unwritten_) return {};
   flushing_ = true;
-  if (std::exchange(full_, false)) buffer_ = order_for_space(buffer_);
+  // It stays full until a write succeeds, because others ask during each attempt.
+  if (full_) buffer_ = order_for_space(buffer_);
   Bytes frames = std::exchange(buffer_, {});
   const std::uint64_t records = std::exchange(records_buffered_, 0);
   std::uint64_t done = 0;
@@ -147,6 +148,7 @@ Status Log::flush(Yield& yield) {
   flushing_ = false;
   if (records_buffered_ > 1) trace_.reached(kGroupCommit);
   if (options_.in_memory) next_ = next_.plus(records);
+  full_ = full_ && has_no_space(status);
   if (full_) return wait_for_space(status, frames.substr(done));
   return remember(status);
 }
@@ -224,6 +226,7 @@ Status Log::write_batch(Yield& yield, const Batch& batch, BytesView frames) {
     unwritten_->own_frames = frames;
   }
   if (!status) return status;
+  full_ = false;
   marks::may_stall(yield, "log.before_sync");
   // A failed sync is final. The kernel may have dropped the bytes and called them clean, so that a
   // second sync would succeed without them (Rebello and others, ATC 2020).
@@ -431,6 +434,7 @@ Status Log::begin_segment(Yield& yield, Bytes opening, std::uint64_t room, bool 
     static_cast<void>(remove_temporary(yield, disk_, directory_, header));
   }
   if (!made) return made;
+  full_ = false;
   file_ = std::move(*file);
   segment_ = header;
   groups_ = std::move(groups);

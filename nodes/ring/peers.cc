@@ -36,6 +36,13 @@ std::string name_ring(const hash_ring::Record& record) {
   return record.identity == 0 ? "no identity yet" : "identity " + hex16(record.identity);
 }
 
+// A node that joins gets keys only from nodes whose view it has.
+bool may_have_had_keys(const State& state, NodeId self) {
+  const auto is_of_other = [self](const auto& disk) { return disk.second != self; };
+  return state.joined && (find_member(state.view.record.members, self) != nullptr ||
+                          std::ranges::any_of(state.view.disks, is_of_other));
+}
+
 }  // namespace
 
 Peers::Peers(World& world, const Options& options, LocalKVRepo& local, RemoteKVRepo& remote,
@@ -267,7 +274,7 @@ void Peers::renew(const std::string& reason, const Key& key, bool is_back) {
   local_.set_trusted(false);
   // A node that restarts while it joins cannot tell whether the other disks of its number are
   // earlier or later ones. It renews to be safe, but its directory has had no keys to lose.
-  if (local_.state().joined) {
+  if (may_have_had_keys(local_.state(), world_.self)) {
     world_.trace.reached(kOldCopyNoticed);
     options_.notice({.text = reason + ". It counts in no quorum until it is refilled"});
   }

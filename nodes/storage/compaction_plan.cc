@@ -89,9 +89,7 @@ CompactionStep push_down(const Levels& levels, int level, std::uint64_t budget, 
   for (const PlannedTable& table : levels[level]) {
     if (only_old && !table.is_old) continue;
     const Run lower = overlap_of({&table, 1}, levels[below]);
-    // Two tables can share the key at their border, and no cut separates its records.
-    const bool can_cut = lower.size() > 1 && lower[1].first > table.first;
-    const std::pair cost(can_cut && table.bytes + bytes_in(lower) > budget,
+    const std::pair cost(lower.size() > 1 && table.bytes + bytes_in(lower) > budget,
                          1024 * bytes_in(lower) / (table.bytes + 1));
     if (!upper.empty() && cost >= least) continue;
     upper = {&table, 1};
@@ -122,6 +120,15 @@ CompactionStep push_new_tables(const Levels& levels, const CompactionLimits& lim
 }
 
 }  // namespace
+
+void add_table(Levels& levels, int level, PlannedTable table) {
+  std::vector<PlannedTable>& tables = levels.at(level);
+  if (level == 0 || tables.empty() || tables.back().last != table.first)
+    return tables.push_back(std::move(table));
+  tables.back().last = std::move(table.last);
+  tables.back().bytes += table.bytes;
+  tables.back().is_old = tables.back().is_old || table.is_old;
+}
 
 std::optional<CompactionStep> plan_upkeep(const Levels& levels, const CompactionLimits& limits) {
   for (int level = 1; level < kLastLevel; ++level) {

@@ -34,6 +34,10 @@ struct PlannedTable {
 // are in the order of their keys. For a key, a lower number has the newer record.
 using Levels = std::array<std::vector<PlannedTable>, kLastLevel + 1>;
 
+// Appends a table to a level. If a snapshot keeps several records of a key, neighbours may share
+// that key. RocksDB compacts either only with the other, so they count as one, with the first name.
+void add_table(Levels& levels, int level, PlannedTable table);
+
 struct CompactionStep {
   std::vector<std::string> inputs;
   std::uint64_t bytes = 0;  // of the inputs

@@ -219,15 +219,15 @@ Levels Compactor::levels() {
   std::uint64_t largest = 0;
   std::uint64_t long_keys = 0;
   for (rocksdb::LiveFileMetaData& file : files_of(*database_->rocks)) {
-    largest = std::max<std::uint64_t>(largest, file.size);
     for (const std::size_t bytes : {file.smallestkey.size(), file.largestkey.size()})
       long_keys += bytes > kUsualKeyBytesMax ? bytes : 0;
     // The last level gets new files for old records, and forgets their sequence numbers.
     const bool is_old = file.level == kLastLevel ? file.file_number <= old_file_
                                                  : file.smallest_seqno <= old_sequence_;
-    levels.at(file.level)
-        .push_back({std::move(file.name), std::move(file.smallestkey), std::move(file.largestkey),
-                    file.size, is_old});
+    add_table(levels, file.level,
+              {std::move(file.name), std::move(file.smallestkey), std::move(file.largestkey),
+               file.size, is_old});
+    largest = std::max(largest, levels.at(file.level).back().bytes);
   }
   largest_table_bytes_ = largest;
   long_key_bytes_ = long_keys;

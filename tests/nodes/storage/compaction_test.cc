@@ -63,6 +63,16 @@ TEST(CompactionPlan, WithoutSpaceAStepHasOneTableAndOneBelowIt) {
             std::vector<Bytes>{hex16(10)});
 }
 
+TEST(CompactionPlan, TablesThatShareAKeyAreCutTogether) {
+  Levels levels = with_last_level();
+  add_table(levels, 5, table_over(0, 991, 1));
+  add_table(levels, 5, table_over(991, 995, 2));
+  const CompactionStep step =
+      plan_upkeep(levels, {.budget = 100, .first_level_bytes = 1000}).value();
+  EXPECT_EQ(step.level, 5) << "a merge of the second would take the first, and all below it";
+  EXPECT_EQ(step.bytes, 3U);
+}
+
 Bytes noise_of(std::uint64_t seed, std::size_t size) {
   Bytes bytes;
   while (bytes.size() < size) append_number(bytes, combine(seed, bytes.size()));

@@ -90,6 +90,8 @@ class StoreReader {
       lines.insert("lease " + std::to_string(lease.id()) + " of " +
                    std::to_string(one.grantedttl()) + " s with " + std::to_string(one.keys_size()) +
                    " keys\n");
+      // It has just expired, so no other description will equal this one.
+      if (one.ttl() < 0) break;
     }
     return lines;
   }

@@ -123,11 +123,12 @@ mkv::Standing Survivors::standing_in(GroupId group) const {
   standing.set_has_leader(static_cast<bool>(core.leader()));
   standing.set_is_in_doubt(static_cast<bool>(core.hard_state().doubt));
   const mkv::Placement* const listed = context_.registry().find(group);
-  if (part == nullptr || listed == nullptr) return standing;
+  if (part == nullptr) return standing;
   const mkv::Shape shape = shape_after_log(*part, core);
-  const std::uint64_t recorded = listed->shape().version();
+  // A new group may serve before this node's registry lists it. Any shape is then a later one.
+  const std::uint64_t recorded = listed == nullptr ? 0 : listed->shape().version();
   standing.set_has_range(
-      raft::is_member(core.configuration(), core.self()) &&
+      raft::is_member(core.configuration(), core.self()) && shape.version() != 0 &&
       (shape.version() > recorded || (shape.version() == recorded && shape.frozen_for() == 0)));
   return standing;
 }

@@ -114,19 +114,8 @@ std::string PlannerAudit::problem_of_nodes(const mkv::Placement& one,
 // A node counts rows that have expired, and a report may be old. So each key counts with the
 // largest value that it has had.
 bool PlannerAudit::was_half_full(const mkv::Shape& shape) const {
-  if (audit_.model() == nullptr) return true;
-  std::map<Bytes, std::uint64_t> largest;
-  std::uint64_t bytes = 0;
-  for (reference::Tick tick = audit_.model()->now(); tick > 0; --tick) {
-    for (const mkv::Row* row : audit_.model()->rows().visible(shape.start(), shape.end(), tick)) {
-      std::uint64_t& size = largest[row->key()];
-      bytes -= size;
-      size = std::max<std::uint64_t>(size, row->key().size() + row->value().size());
-      bytes += size;
-    }
-    if (2 * bytes >= limits_.partition_bytes_max) return true;
-  }
-  return false;
+  return audit_.model() == nullptr ||
+         2 * audit_.model()->rows().most_bytes(shape) >= limits_.partition_bytes_max;
 }
 
 // A report counts only for one version of a partition, but may be as old as that. Two partitions

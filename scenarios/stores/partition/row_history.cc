@@ -78,4 +78,17 @@ std::uint64_t RowHistory::stored_at(const mkv::Row& row) const {
   return 0;
 }
 
+std::uint64_t RowHistory::most_bytes(const mkv::Shape& shape) const {
+  std::uint64_t bytes = 0;
+  for (auto one = stored_.lower_bound(shape.start());
+       one != stored_.end() && lies_in(one->first, shape); ++one) {
+    std::uint64_t most = 0;
+    for (const auto& [age, row] : one->second) {
+      if (!row.absent()) most = std::max(most, row.key().size() + row.value().size());
+    }
+    bytes += most;
+  }
+  return bytes;
+}
+
 }  // namespace plumbline::scenarios::reference

@@ -28,6 +28,8 @@ class RowHistory {
   std::vector<const mkv::Row*> stored(const mkv::Shape& shape, std::uint64_t timestamp) const;
   // The timestamp at which its group stored the row; zero if a purge came first.
   std::uint64_t stored_at(const mkv::Row& row) const;
+  // Of the largest row that each key has had. One that expires at once takes space too.
+  std::uint64_t most_bytes(const mkv::Shape& shape) const;
 
  private:
   // Ordered by the version of the shape first, because a purge gets no timestamp.

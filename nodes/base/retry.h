@@ -6,6 +6,7 @@
 #include <functional>
 #include <limits>
 #include <optional>
+#include <utility>
 
 #include "nodes/base/attempt_limit.h"
 #include "nodes/base/time.h"
@@ -56,6 +57,8 @@ struct Retry {
   Verdict run(auto& yield, auto& world, const auto& ask) const {
     AttemptLimit limit(patience.value_or(Duration()), deadline);
     bool in_doubt = false;
+    std::size_t turn = server;  // the last server that was not asked because of a hint
+    bool is_hinted = false;
     for (int failures = 0; !waits_for_deadline || world.clock.now() < deadline; ++failures) {
       const std::size_t asked = server;
       const Instant began = world.clock.now();
@@ -68,14 +71,22 @@ struct Retry {
       // One server's refusal does not undo an earlier attempt that another server may have taken.
       if (attempt.verdict == kRefused) return in_doubt ? kUnknown : kRefused;
       in_doubt = in_doubt || attempt.verdict == kUnknown;
+      if (!std::exchange(is_hinted, attempt.hint.has_value())) turn = asked;
       // Concurrent requests that fail at the same server must advance the position only once.
-      server = attempt.hint.value_or(server == asked ? (asked + 1) % servers : server);
+      server = attempt.hint.value_or(server == asked ? next_after(turn, asked) : server);
       if ((in_doubt && !may_repeat) || !wait_for_next(yield, world, failures, rest)) break;
     }
     return in_doubt ? kUnknown : kFailed;
   }
 
  private:
+  // The list goes on from where a hint left it. Otherwise a server with an outdated hint would
+  // send the client back again and again.
+  std::size_t next_after(std::size_t turn, std::size_t failed) const {
+    const std::size_t next = (turn + 1) % servers;
+    return next == failed ? (next + 1) % servers : next;
+  }
+
   // Returns false if the client gives up.
   bool wait_for_next(auto& yield, auto& world, int failures, Duration rest) const {
     if (!pause) return static_cast<std::size_t>(failures) + 1 < servers;

@@ -47,9 +47,14 @@ class RetryTest : public testing::Test {
 TEST_F(RetryTest, FollowsHintsRotatesAndStaysWithTheServerThatAnswers) {
   EXPECT_EQ(run({{Retry::kFailed, 2}, {Retry::kFailed}, {Retry::kFailed}, {Retry::kAnswered}}),
             Retry::kAnswered);
-  EXPECT_EQ(asked, "0@0 2@10 0@20 1@30 ");
+  EXPECT_EQ(asked, "0@0 2@10 1@20 2@30 ") << "0 may repeat its hint for ever";
   EXPECT_EQ(run({{Retry::kRefused}}), Retry::kRefused);
-  EXPECT_EQ(asked, "1@30 ");
+  EXPECT_EQ(asked, "2@30 ");
+}
+
+TEST_F(RetryTest, HintedServerThatFailsIsNotAskedAgainAtOnce) {
+  EXPECT_EQ(run({{Retry::kFailed, 1}, {Retry::kFailed}, {Retry::kAnswered}}), Retry::kAnswered);
+  EXPECT_EQ(asked, "0@0 1@10 2@20 ");
 }
 
 TEST_F(RetryTest, UnknownOutcomeIsNotRepeatedUnlessThatIsSafe) {

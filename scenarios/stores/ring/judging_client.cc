@@ -40,7 +40,9 @@ http1::Reply JudgingClient::expect(Yield& yield, http1::Request request,
   last_answer_ = name_of(server().node) + " answers " + request.method + " " +
                  request.path.substr(0, kShownBytes) + " with " + std::to_string(reply.status) +
                  " " + dump_json_lossy(nlohmann::json(reply.body.substr(0, kShownBytes)));
-  require(reply.status == 0 || statuses.contains(reply.status),
+  // A member of the discovery that lags refuses any request. The check of reasons judges that.
+  const bool is_sent_away = reply.status == 503 && reply.body.contains("cannot follow the log");
+  require(reply.status == 0 || is_sent_away || statuses.contains(reply.status),
           "the status should be " + std::to_string(*statuses.begin()));
   return reply;
 }

@@ -125,10 +125,10 @@ mkv::Standing Survivors::standing_in(GroupId group) const {
   const mkv::Placement* const listed = context_.registry().find(group);
   if (part == nullptr) return standing;
   const mkv::Shape shape = shape_after_log(*part, core);
-  // A new group may serve before this node's registry lists it. Any shape is then a later one.
+  // A new group may serve before this node's registry lists it.
   const std::uint64_t recorded = listed == nullptr ? 0 : listed->shape().version();
   standing.set_has_range(
-      raft::is_member(core.configuration(), core.self()) && shape.version() != 0 &&
+      raft::is_member(core.configuration(), core.self()) &&
       (shape.version() > recorded || (shape.version() == recorded && shape.frozen_for() == 0)));
   return standing;
 }

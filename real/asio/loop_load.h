@@ -8,7 +8,7 @@ namespace plumbline::real {
 
 // Decides whether a node's connections should be on its connection threads. A handover costs each
 // request two changes of threads, which pays only if the loop is nearly busy, requests share these
-// changes, and a further core is idle. So one client never pays for it, however fast it is.
+// changes, and the loop need not share its core. So one client never pays, however fast it is.
 class LoopLoad {
  public:
   static constexpr Duration kPeriod = milliseconds(100);
@@ -35,7 +35,7 @@ class LoopLoad {
     const std::int64_t percent = period.cpu_time.ns * 100 / period.time.ns;
     // What other threads and programs leave. It hardly depends on where the connections are.
     const std::int64_t available = percent + period.idle_time.ns * 100 / period.time.ns;
-    const bool has_cores = available >= (is_busy_ ? 120 : 125);
+    const bool has_cores = available >= (is_busy_ ? 80 : 90);
     // A long answer may be two writes in one turn, so half is not enough.
     const bool is_concurrent = period.concurrent * 5 > period.answers * 3;
     // A client that waits for each answer cannot keep more than one core busy.

@@ -39,12 +39,12 @@ TEST(LoopLoad, OneConnectionWithManyCallsLeavesABusyLoop) {
   EXPECT_TRUE(is_busy_after(load, 150, 1, 1)) << "the thread keeps up, so batches are short";
 }
 
-TEST(LoopLoad, ConnectionsLeaveABusyLoopOnlyWhileThereIsACoreForThem) {
+TEST(LoopLoad, ConnectionsLeaveABusyLoopOnlyWhileItGetsAWholeCore) {
   LoopLoad load;
-  EXPECT_FALSE(is_busy_after(load, 95, 100, 40, 10)) << "the clients have the other core";
-  EXPECT_TRUE(is_busy_after(load, 95, 100, 40, 90));
-  EXPECT_TRUE(is_busy_after(load, 190, 100, 40, 0)) << "the thread uses that core";
-  EXPECT_FALSE(is_busy_after(load, 105, 100, 40, 0)) << "another program has taken it";
+  EXPECT_FALSE(is_busy_after(load, 65, 100, 40, 10)) << "other nodes share its core";
+  EXPECT_TRUE(is_busy_after(load, 95, 100, 40, 10));
+  EXPECT_TRUE(is_busy_after(load, 190, 100, 40, 0)) << "the thread uses a further core";
+  EXPECT_FALSE(is_busy_after(load, 70, 100, 40, 0)) << "other programs have taken both";
 }
 
 TEST(LoopLoad, ConnectionsReturnWhenOneClientOrLittleLoadIsLeft) {

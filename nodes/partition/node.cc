@@ -106,7 +106,7 @@ struct Components {
                   return execute(yield, group, call, deadline);
                 }};
   Writer writer{context};
-  Reads reads{context, writer};
+  Reads reads{context, router, writer};
   Transactions transactions{context, directory, router, writer, reads};
   Exporter exporter{context, reads};
   Pins pins{context, writer, reads};

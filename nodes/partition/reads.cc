@@ -19,11 +19,13 @@
 #include "nodes/partition/pipeline/timestamps.h"
 #include "nodes/partition/two_phase/coordinator.h"
 #include "nodes/partition/two_phase/ledger.h"
+#include "nodes/raft/membership.h"
 
 namespace plumbline::partition {
 namespace {
 
 const trace::Probe kReadDropped{"partition.read_dropped", trace::Probe::Need::kOptional};
+const trace::Probe kReadPassedOn{"partition.read_passed_on", trace::Probe::Need::kOptional};
 const trace::Probe kReadWaited{"partition.read_waited_for_decision", trace::Probe::Need::kOptional};
 
 // Returns whether the row is alive, and then lowers `first_expiry` to its end.
@@ -103,6 +105,21 @@ bool meets_lock(const mkv::Ledger& ledger, const mkv::Call& call) {
       });
 }
 
+// A leader cannot apply a committed entry while its own log has no space for it, and without a
+// majority that can store a vote, it cannot make way. Returns a follower that has the entry then.
+NodeId find_stand_in(const Context& context, const replica::Group* member) {
+  const raft::Raft* const core = member != nullptr ? member->core() : nullptr;
+  if (core == nullptr || core->leading() == nullptr || !context.node.waits_for_space() ||
+      core->commit() <= core->durable_index()) {
+    return {};
+  }
+  for (const raft::Progress& peer : core->leading()->peers) {
+    if (!peer.silent && peer.match >= core->commit())
+      return raft::node_of(core->configuration(), peer.id);
+  }
+  return {};
+}
+
 }  // namespace
 
 std::optional<Reading> Reads::settle(Yield& yield, GroupId group, Instant deadline,
@@ -151,9 +168,17 @@ Result<mkv::Reply> Reads::get(Yield& yield, const Reading& at, const mkv::Comman
 mkv::Reply Reads::read(Yield& yield, GroupId group, const mkv::Call& call, Instant deadline) {
   const std::shared_ptr<Part> part = context_.parts->find(group);
   const replica::Group* const member = context_.node.group(group);
+  const bool stands_in = call.node() != 0;
+  if (const NodeId follower = find_stand_in(context_, member); follower && !stands_in) {
+    context_.world.trace.reached(kReadPassedOn);
+    mkv::Call passed = call;
+    passed.set_node(follower.value);
+    passed.clear_via();
+    return router_.send(yield, passed, deadline);
+  }
   const bool may_answer =
       part != nullptr && !(member != nullptr && member->is_behind()) &&
-      (context_.parts->leads(group) || part->shape().policy() == mkv::TWO_PHASE);
+      (context_.parts->leads(group) || stands_in || part->shape().policy() == mkv::TWO_PHASE);
   if (!may_answer) return make_reply(mkv::Reply::ELSEWHERE);
   const Writer::Place place(writer_, group);
   if (auto full = place.refusal()) return *full;

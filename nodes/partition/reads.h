@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 
+#include "nodes/partition/router.h"
 #include "nodes/partition/writer.h"
 
 namespace plumbline::partition {
@@ -21,7 +22,8 @@ class Reads {
  public:
   using MustWait = std::function<bool(const mkv::Ledger&)>;
 
-  Reads(Context& context, Writer& writer) : context_(context), writer_(writer) {}
+  Reads(Context& context, Router& router, Writer& writer)
+      : context_(context), router_(router), writer_(writer) {}
 
   // A state that has all acknowledged writes, and whose locks are not in the way. Nothing if the
   // replica does not serve, or that takes too long.
@@ -36,6 +38,7 @@ class Reads {
                          std::uint64_t& first_expiry) const;
 
   Context& context_;
+  Router& router_;
   Writer& writer_;
 };
 

@@ -61,6 +61,7 @@ struct Engine::Parts {
   bool waits_to_take_over = false;
   std::unique_ptr<LargeCommit> large = nullptr;
   bool lacks_space_for_large = false;  // until the next commit
+  bool has_refused = false;            // the open commit, for lack of space
   std::uint64_t lent_bytes = 0;
   Pacer pacer = {};
 
@@ -359,8 +360,13 @@ Status Engine::commit(Yield& yield) {
   if (tables.needs_waiting() || marks::unusual("engine.commit_on_worker")) {
     wait_while_held(yield, database);
     const rocksdb::Status done = with_space(yield, database, [&] { return tables.catch_up(); });
-    if (!done.ok() && tables.needs_waiting()) return status_of(done, database.path);
+    // A refusal makes the node free space. If that does not help, the commit stays in memory,
+    // because all later reads wait for it.
+    const bool has_refused = std::exchange(parts_->has_refused, done.IsNoSpace());
+    const bool stays = has_refused && done.IsNoSpace() && !tables.is_memory_full();
+    if (!done.ok() && tables.needs_waiting() && !stays) return status_of(done, database.path);
   }
+  parts_->has_refused = false;
   database.layers.commit(marks::unusual("engine.early_flush") ? 0 : parts_->options.flush_bytes);
   parts_->written = {};
   tables.begin();

@@ -85,11 +85,12 @@ rocksdb::Status TableWriter::catch_up() {
       [&] { return needs_waiting() ? layers.oldest_of(layers.committed()) : std::nullopt; });
 }
 
-bool TableWriter::needs_waiting() const {
+bool TableWriter::is_memory_full() const {
   const std::uint64_t most = has_stored_ ? kFrozenMax : kFrozenMaxAtStart;
-  return database_->layers.frozen_bytes() > most * database_->options.flush_bytes ||
-         (has_failed_ && has_stored_);
+  return database_->layers.frozen_bytes() > most * database_->options.flush_bytes;
 }
+
+bool TableWriter::needs_waiting() const { return is_memory_full() || (has_failed_ && has_stored_); }
 
 void TableWriter::close() {
   ++waiting_calls_;

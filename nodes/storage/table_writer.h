@@ -28,7 +28,8 @@ class TableWriter : public std::enable_shared_from_this<TableWriter> {
   rocksdb::Status flush();
   // Returns when needs_waiting() is false, or with the error.
   rocksdb::Status catch_up();
-  // Too much waits in memory, or the last table has failed.
+  bool is_memory_full() const;
+  // The memory is full, or the last table has failed.
   bool needs_waiting() const;
   // Waits for the table that is being written. Jobs do nothing afterwards.
   void close();

@@ -86,8 +86,13 @@ Status WriteBehind::execute(Yield& yield, Batch& batch) {
 Status WriteBehind::enqueue(Yield& yield, const Batch& batch) {
   if (has_failed()) return status_;
   if (lacks_space() || weight_ >= kWeightMax || marks::unusual("controller.full_queue")) {
-    if (Status flushed = flush(yield); !flushed) return flushed;
+    // A refusal makes the node free space. If that does not help, the batch joins the queue,
+    // because all later reads wait for it.
+    Status flushed = flush(yield);
+    const bool joins = std::exchange(has_refused_, true) && lacks_space() && weight_ < kWeightMax;
+    if (!flushed && !joins) return flushed;
   }
+  has_refused_ = false;
   // The queue is answered, so it must fit. The disk is asked whenever its weight doubles.
   std::uint64_t next = weight_;
   for (std::size_t i = 0; i < batch.commands.size(); ++i)

@@ -106,6 +106,7 @@ class WriteBehind : public std::enable_shared_from_this<WriteBehind> {
   std::uint64_t weight_ = 0;  // of the queue
   fiber::Event is_due_;
   bool has_fiber_ = false;
+  bool has_refused_ = false;  // the open batch
 };
 
 }  // namespace plumbline::namespaces

@@ -14,9 +14,11 @@ const trace::Probe kSendsAway{"replica.sends_clients_away", trace::Probe::Need::
 
 }  // namespace
 
-// Without a leader it may be the last member, whose old data is better than none.
+// Without a leader it may be the last member, whose old data is better than none. All writes pass
+// through a leader, so it keeps its clients and makes way, unless its log takes no writes anyway.
 bool Group::is_behind() const {
-  return lag_.is_behind(world_.clock.now()) && !leading_ && core_->leader();
+  return lag_.is_behind(world_.clock.now()) && (!leading_ || log_.waits_for_space()) &&
+         core_->leader();
 }
 
 std::optional<std::string> Group::why_behind() const {
@@ -24,7 +26,6 @@ std::optional<std::string> Group::why_behind() const {
   return because(why::kLaggard, "this member cannot follow the log; ask another one");
 }
 
-// All writes pass through a leader, so it cannot send clients away. It makes way instead.
 void Group::watch_lag(LogIndex applied_elsewhere) {
   const Instant now = world_.clock.now();
   lag_.note_other(applied_elsewhere, applied_, now);

@@ -104,11 +104,13 @@ void Requests::make_way() {
 // Otherwise the group would be left without a leader, and so without reads.
 bool Requests::can_quorum_store_votes(bool with_own_vote) const {
   const raft::Configuration& members = core().configuration();
+  // Disks often fill up together, and a vote would wait behind the entry that does not fit.
+  const LogIndex needed = log_.is_full() ? core().last_index() : LogIndex();
   raft::Voters able;
-  if (with_own_vote) able.push_back(options_.self);
+  if (with_own_vote && core().durable_index() >= needed) able.push_back(options_.self);
   for (const raft::Progress& peer : core().leading()->peers) {
-    if (!peer.silent && !log_.does_peer_wait(raft::node_of(members, peer.id)))
-      able.push_back(peer.id);
+    const bool waits = log_.does_peer_wait(raft::node_of(members, peer.id));
+    if (!peer.silent && !waits && peer.match >= needed) able.push_back(peer.id);
   }
   return raft::is_quorum(members, able);
 }

@@ -154,6 +154,36 @@ TEST(MachineWithFiles, ReceivesOnlyEntriesThatItsLogHoldsDurably) {
   expect_count(cluster, 10);
 }
 
+// The first entry fits only on the followers' disks, and the second on none.
+TEST(MachineWithFiles, ALeaderThatCanNeitherLogNorMakeWaySendsItsClientsAway) {
+  constexpr std::size_t kSegmentBytes = 16 << 10;
+  Cluster cluster({.tune = [](ReplicaOptions& all) { all.log.segment_bytes = kSegmentBytes; },
+                   .groups = counts_in_a_file});
+  const NodeId leader = cluster.elect();
+  count_up(cluster, 15);
+  const auto append_segment = [&] {
+    cluster.start_client([&](Yield& yield, World& world) {
+      KvClient store(world, {.servers = {cluster.server(leader)}});
+      store.append(yield, "any", Bytes(kSegmentBytes, '+'), in(world, seconds(1)));
+    });
+    cluster.simulation.run_for(milliseconds(200));
+  };
+  cluster.simulation.run_for(milliseconds(200));
+  cluster.simulation.set_disk_faults(leader, {.full = true, .slow_percent = 2'000'000});
+  append_segment();
+  for (const NodeId node : cluster.followers())
+    cluster.simulation.set_disk_faults(node, {.full = true});
+  append_segment();
+  cluster.simulation.set_disk_faults(leader, {.full = true});
+  cluster.simulation.run_for(seconds(10));
+  const Group& group = *cluster.replica(leader).group(GroupId(1));
+  ASSERT_EQ(cluster.leader(), leader);
+  ASSERT_GT(group.core()->commit(), group.applied());
+  EXPECT_TRUE(group.is_behind());
+  for (const NodeId node : cluster.followers())
+    EXPECT_FALSE(cluster.replica(node).group(GroupId(1))->is_behind());
+}
+
 TEST(MachineWithFiles, SendsACheckpointToAFollowerThatWasAway) {
   Cluster cluster({.groups = counts_in_a_file});
   cluster.elect();

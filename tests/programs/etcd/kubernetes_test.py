@@ -161,7 +161,9 @@ class Kubernetes(unittest.TestCase):
 class SmallBudget(unittest.TestCase):
     def test_the_api_server_restarts_with_more_secrets_than_a_member_has_memory(self):
         members = self.enterContext(etcd.Etcd("--memory-mib-max=256", members=(1,), tls=True))
-        api, draw = ApiServer(members.found()).await_ready(), random.Random(1)
+        # The API server begins again if a compaction overtakes its list, as on a slow machine.
+        api = ApiServer(members.found(), **{"etcd-compaction-interval": "5m"}).await_ready()
+        draw = random.Random(1)
         for number in range(800):
             secret = {"metadata": {"name": f"s{number}"},
                       "data": {"k": base64.b64encode(draw.randbytes(500_000)).decode()}}

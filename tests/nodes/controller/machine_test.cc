@@ -265,8 +265,10 @@ TEST(ControllerMachine, APutIsAnsweredAndReadBeforeItReachesTheDisk) {
     expect_ok(machine.apply(yield, LogIndex(3), put("c").view()));
     expect_eq(machine.end_batch(yield, LogIndex(3)).error().code == Errc::kNoSpace, true);
     expect_eq(keys_of(yield, machine), "a=1 b=1 ");
-    set_full(false);
+    // It cannot free any space, and reads must go on.
     expect_ok(machine.end_batch(yield, LogIndex(3)));
+    expect_eq(keys_of(yield, machine), "a=1 b=1 c=1 ");
+    set_full(false);
     world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
   }));
   EXPECT_TRUE(one.run([&](Yield& yield, World& world) {

@@ -429,6 +429,28 @@ TEST(FullDisk, OfALeaderMakesAnotherLead) {
   EXPECT_LT(std::stoi(told.substr(told.rfind(' ', held - 1))), 10) << told;
 }
 
+// The follower is too slow to report in time that the entry does not fit on its disk either.
+TEST(FullDisk, OfALeaderAndAFollowerAtOnceCostsNoLeader) {
+  Cluster cluster({.tune = small_logs});
+  const NodeId leader = cluster.elect();
+  overwrite(cluster, 3);
+  const NodeId follower = cluster.followers().front();
+  cluster.simulation.run_for(milliseconds(200));
+  cluster.simulation.set_disk_faults(leader, {.full = true});
+  cluster.simulation.set_disk_faults(follower, {.full = true, .slow_percent = 10'000'000});
+  for (int i = 0; i < 5; ++i) {
+    cluster.start_client([server = cluster.server(leader)](Yield& yield, World& world) {
+      client::Channel(world, server)
+          .call(yield, put_request("k", Bytes(16 << 10, 'x')), in(world, seconds(1)));
+    });
+    cluster.simulation.run_for(milliseconds(200));
+  }
+  cluster.simulation.set_disk_faults(follower, {.full = true});
+  cluster.simulation.run_for(seconds(5));
+  EXPECT_TRUE(cluster.replica(follower).waits_for_space());
+  EXPECT_EQ(cluster.leader(), leader);
+}
+
 TEST(FullDisk, OfBothFollowersMakesTheLeaderRefuseWrites) {
   Cluster cluster({.tune = small_logs});
   const NodeId leader = cluster.elect();

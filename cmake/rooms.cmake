@@ -47,6 +47,10 @@ endif()
 target_compile_definitions(plumbline_flags INTERFACE PLUMBLINE_VERSION="${PROJECT_VERSION}")
 # Replays and campaigns tell builds apart by it, and not each compiler asks for it.
 target_link_options(plumbline_flags INTERFACE LINKER:--build-id)
+# With LTO, mold lists its temporary objects as inputs, so each build would link again.
+if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+  set(CMAKE_LINK_DEPENDS_USE_LINKER OFF)
+endif()
 # PLUMB_ASSERT and the invariants stay on in every build; only the standard's assert() goes with NDEBUG.
 if(PLUMBLINE_SANITIZE)
   # Checks of each access that are left out take a third of the build. The address sanitizer reports

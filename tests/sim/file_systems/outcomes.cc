@@ -127,7 +127,7 @@ RealOutcome RealFileSystem::crash_after(const Calls& calls, std::uint64_t seed) 
         device_->end_errors();
       }
     });
-    caller.perform({"syncfs"});
+    caller.perform(Calls{"syncfs"});
     outcome.failures = caller.perform(calls);
     device_->lose_power(kShares[seed % 4]);
     require(disk_->lose_power());
@@ -152,7 +152,7 @@ int perform_on_host(const std::string& folder, const Calls& calls) {
     std::putchar(has_errors ? kErrorsOn : kErrorsOff);
     std::fflush(stdout);
   });
-  caller.perform({"syncfs"});
+  caller.perform(Calls{"syncfs"});
   fmt::print("{}{}", caller.perform(calls), kLastLine);
   std::fflush(stdout);
   return ::pause();

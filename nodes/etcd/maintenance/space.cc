@@ -39,6 +39,10 @@ Space::Sizes Space::sizes() {
 
 void Space::refresh(Yield& yield, Instant limit) {
   sizes();
+  await_measurement(yield, limit);
+}
+
+void Space::await_measurement(Yield& yield, Instant limit) {
   if (is_measuring_) has_measured_.wait_until(yield, world_.tasks, limit);
 }
 

@@ -29,6 +29,9 @@ class Space {
   Sizes sizes();
   // Waits for a measurement that is due, but not beyond `limit`.
   void refresh(Yield& yield, Instant limit);
+  // A measurement reads the records as they were when it began, so a rewrite of tables beside it
+  // would keep those that were erased since.
+  void await_measurement(Yield& yield, Instant limit = Instant::never());
 
  private:
   void measure(Yield& yield);

@@ -62,6 +62,7 @@ std::pair<mvcc::Position, mvcc::Position> Sweeper::progress() const {
 
 Status Sweeper::rewrite_all(Yield& yield) {
   const fiber::Lock lock(rewriting_all_, yield);
+  space_.await_measurement(yield);
   const mvcc::Position dropped = machine_of(group_).store().dropped();
   const ErasedVersions erased = std::exchange(live_.erased, {});
   if (Status done = rewrite_all_tables(yield, world_, group_); !done) {
@@ -163,6 +164,7 @@ Status Sweeper::rewrite_tables(Yield& yield, const ErasedVersions& erased, bool 
 }
 
 void Sweeper::rewrite(Yield& yield, bool frees_all) {
+  space_.await_measurement(yield);
   if (live_.erased.count == 0) return;
   const storage::Engine& engine = *machine_of(group_).engine();
   const std::uint64_t worth = worth_of_rewrite();

@@ -183,6 +183,21 @@ TEST(Defragment, SweepsInSeveralStepsAndChangesNoHash) {
   EXPECT_EQ(store.ask<pb::RangeResponse>("KV/Range", every_key()).count(), 1);
 }
 
+TEST(Defragment, FreesAllAlthoughAStatusMeasuresTheSizeMeanwhile) {
+  MaintainedStore store({}, {}, 1);
+  store.fill(10, 50'000);
+  for (int i = 0; i < 10; ++i)
+    ASSERT_TRUE(store.put("a" + std::to_string(i), noise(100'000, i)).ok());
+  ASSERT_TRUE(store.erase_all().ok());
+  store.compact();
+  store.cluster.start_client([&](Yield& yield, World& world) {
+    http2::Client client(world, store.cluster.server(store.server).address);
+    client.call(yield, "/etcdserverpb.Maintenance/Status", "");
+  });
+  store.ask<pb::DefragmentResponse>("Maintenance/Defragment", pb::DefragmentRequest());
+  EXPECT_LT(store.machine(store.server).bytes(), 1'100'000U);
+}
+
 TEST(Compaction, FreesDeletedKeysWithoutLaterWrites) {
   for (const bool is_physical : {false, true}) {
     MaintainedStore store;

@@ -245,7 +245,7 @@ class Long(Worlds):
         logs = ("        self.journal.write(", f"        print(file=open('{shared}/a.log', 'a'))\n"
                 "        self.journal.write(")
         self.check(Run(f"pass: .*{shared}/table", [paced("power-loss")], ("not established",),
-                       edits={"toy_server": maps}),
+                       edits={"toy_server": maps}, gaps=("data-outside-disk",)),
                    Run("pass(?!.*may keep)", [paced("kill")], edits={"toy_server": logs}),
                    Run("pass(?!.*may keep)", [paced("power-loss")], edits={"toy_server": logs},
                        script=f"EXTRA_LOGS='{shared}/*.log'\n"

@@ -34,7 +34,8 @@ class Gallery(Case):
             wrong, right = pool.map(lambda variables: run_seeds(row[1].split(), 5, variables),
                                     [{}, {row[2]: row[3]}])
         self.assertGreaterEqual(count_findings(wrong, topic), 4)
-        self.assertEqual([one["verdict"] for one in right], ["pass"] * 5)
+        self.assertEqual([one["verdict"] for one in right], ["pass"] * 5,
+                         [one for one in right if one["verdict"] != "pass"])
 
     def test_sentinel(self):
         self.check("sentinel.sh", "lost-element")

@@ -59,6 +59,8 @@ set(clang operating_day)
 set(processes .*_in_a_browser controller released released_data_.* sdk grpcio ring .*_bench
   "(console|etcd|front|harness|operating|partition|plumbctl|ring)_.*"
   "test_(bench_load|embed.*|harness.*|real|scenarios_processes)")
+# Each of these runs several clusters at a time, and so needs a whole core.
+set(busy harness_gallery_.* harness_verdicts_All harness_.*_Long)
 # A cluster that is starved elects all the time, so these have the machine for themselves.
 set(serial test_harness_slow .*_bench)
 # Two installations at a time would write the same files of the build.
@@ -84,7 +86,8 @@ function(labels_of out test)
       break()
     endif()
   endforeach()
-  foreach(label sanitized sanitized_in_ci threads fuzz clang processes serial installs long)
+  foreach(label sanitized sanitized_in_ci threads fuzz clang processes busy serial installs
+      long)
     is_in(matches ${test} ${${label}})
     is_in(is_excepted ${test} ${${label}_except})
     if(matches AND NOT is_excepted)
@@ -110,8 +113,10 @@ foreach(test file IN ZIP_LISTS tests files)
   elseif(NOT "fuzz" IN_LIST labels) # a fuzzer runs for as long as the build asks
     string(APPEND script " TIMEOUT 1200") # this only ends a test that hangs
   endif()
-  if(NOT "processes" IN_LIST labels)
-    string(APPEND script " PROCESSORS 2") # of the places for each core in tools/tiers/runner.py
+  if("busy" IN_LIST labels)
+    string(APPEND script " PROCESSORS 3") # the places for each core in tools/tiers/runner.py
+  elseif(NOT "processes" IN_LIST labels)
+    string(APPEND script " PROCESSORS 2")
   endif()
   if("serial" IN_LIST labels)
     string(APPEND script " RUN_SERIAL ON")

@@ -87,6 +87,7 @@ class EachRaftStore(EachStore):
         self.launch_listed(1, 2, 3)
         store.await_members(3).grow(4).load(PAIRS)
         self.remove_first()
+        store.kill(4)  # it would soon stop calling, perhaps before it has answered
         store.launch_alone()
         store.await_members(1).do("put", "own", "1")
         self.assertEqual(store.pairs(), {"own": "1"})

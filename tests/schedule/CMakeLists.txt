@@ -59,8 +59,9 @@ set(clang operating_day)
 set(processes .*_in_a_browser controller released released_data_.* sdk grpcio ring .*_bench
   "(console|etcd|front|harness|operating|partition|plumbctl|ring)_.*"
   "test_(bench_load|embed.*|harness.*|real|scenarios_processes)")
-# Each of these runs several clusters at a time, and so needs a whole core.
-set(busy harness_gallery_.* harness_verdicts_All harness_.*_Long)
+# These run several clusters at a time, or move hundreds of megabytes. Each needs a whole core.
+set(busy harness_gallery_.* harness_verdicts_All "(harness|operating)_.*_Long"
+  operating_equal_volumes_Short)
 # A cluster that is starved elects all the time, so these have the machine for themselves.
 set(serial test_harness_slow .*_bench)
 # Two installations at a time would write the same files of the build.

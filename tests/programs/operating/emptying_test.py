@@ -126,8 +126,8 @@ class Case(unittest.TestCase):
             self.assertIn("`etcdctl defrag --cluster`", status)
             advice = until(lambda: re.search(r"(\d+) keys would fit, up to the range end '(.+)'",
                                              mvcc.attempt("KV/DeleteRange", everything)))
-            self.assertEqual(insist(mvcc.etcdctl, "del", PREFIX, advice[2]).stdout.strip(),
-                             advice[1])
+            insist(mvcc.etcdctl, "del", PREFIX, advice[2])
+            self.assertEqual(count - mvcc.count(), int(advice[1]))
             self.empty_by_advice(mvcc)
 
     def check_emptying(self, kind, mib, key_size=1000):
